@@ -56,9 +56,12 @@
     <skipITs>${skipTests}</skipITs> <!-- Failsafe does not read skipTests -->
     <skipUnitTests>${skipTests}</skipUnitTests>
     <test-jar.phase>package</test-jar.phase>
-    <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong, those tagged "nightly" with -Pnightly. -->
+    <!-- By default: the *Test that are not tagged "slow", and the *IT that are tagged "smoke". See the profiles for the others. -->
     <test.groups/>
-    <test.excludedGroups>long,nightly</test.excludedGroups>
+    <it.groups>smoke</it.groups>
+    <it.alone.skip>true</it.alone.skip> <!-- see system-tests -->
+    <test.excludedGroups>slow,long,nightly</test.excludedGroups>
+    <checks.skip>false</checks.skip>
     <jazzer.hooks>false</jazzer.hooks> <!-- only fuzzing needs them, and they slow down every later test in the JVM -->
     <jacoco.skip>true</jacoco.skip> <!-- see the profile "coverage" -->
     <jacoco.agent/> <!-- set by JaCoCo -->
@@ -104,7 +107,6 @@
     <jedis.version>8.0.2</jedis.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <jib.version>3.5.2</jib.version>
-    <japicmp.version>0.26.1</japicmp.version> <!-- 0.27.0 has no executable jar -->
     <jmh.version>1.37</jmh.version>
     <error-prone.version>2.54.0</error-prone.version>
     <nullaway.version>0.14.4</nullaway.version>
@@ -231,7 +233,7 @@
             <tempDir>failsafe</tempDir> <!-- it is deleted at the end, when Surefire may still be running -->
             <forkCount>${it.processes}</forkCount>
             <argLine>${test.argLine}</argLine>
-            <groups>${test.groups}</groups>
+            <groups>${it.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <useModulePath>false</useModulePath>
           </configuration>
@@ -302,21 +304,16 @@
             <endWithNewline/>
           </java>
         </configuration>
-        <executions>
-          <execution><id>format</id><phase>verify</phase><goals><goal>check</goal></goals></execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Writes the class paths for scripts/analyze. -->
-      <id>analysis</id>
-      <dependencies>
-        <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${error-prone.version}</version><scope>test</scope></dependency>
-        <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version><scope>test</scope></dependency>
-      </dependencies>
+      <!-- What ./verify leaves out unless it is asked for all: the other tests, the format, Error Prone, NullAway and the API check. -->
+      <id>all</id>
+      <properties><it.groups/><it.alone.skip>false</it.alone.skip><test.excludedGroups>long,nightly</test.excludedGroups></properties>
+      <modules><module>checks</module></modules>
       <build>
         <plugins>
           <plugin>
@@ -326,15 +323,31 @@
                 <id>analysis</id>
                 <phase>test-compile</phase>
                 <goals><goal>build-classpath</goal></goals>
-                <configuration><outputFile>${project.build.directory}/analysis.classpath</outputFile></configuration>
+                <configuration><skip>${checks.skip}</skip><outputFile>${project.build.directory}/analysis.classpath</outputFile></configuration>
               </execution>
             </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId>
+            <executions><execution><id>format</id><phase>verify</phase><goals><goal>check</goal></goals></execution></executions>
           </plugin>
         </plugins>
       </build>
     </profile>
     <profile>
-      <!-- Takes the classes as they are, so that ./verify can run the unit and the integration tests side by side. -->
+      <!-- A test that is asked for by its name runs even if it is slow ... -->
+      <id>named-test</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><test.excludedGroups>long,nightly</test.excludedGroups></properties>
+    </profile>
+    <profile>
+      <!-- ... or no smoke test. -->
+      <id>named-it</id>
+      <activation><property><name>it.test</name></property></activation>
+      <properties><it.groups/><it.alone.skip>false</it.alone.skip></properties>
+    </profile>
+    <profile>
+      <!-- Takes the classes as they are, so that the full ./verify can run the unit and the integration tests side by side. -->
       <id>compiled</id>
       <build>
         <plugins>
@@ -357,7 +370,7 @@
     <profile>
       <!-- Only the tests tagged "long": docs/reference/testing.md -->
       <id>long</id>
-      <properties><test.groups>long</test.groups><test.excludedGroups/></properties>
+      <properties><test.groups>long</test.groups><it.groups>long</it.groups><it.alone.skip>false</it.alone.skip><test.excludedGroups/></properties>
     </profile>
     <profile>
       <!-- With JAZZER_FUZZ=1, a @FuzzTest searches for new inputs instead of replaying its corpus: docs/reference/testing.md -->

@@ -56,7 +56,7 @@
           <execution>
             <id>alone</id>
             <goals><goal>integration-test</goal></goals>
-            <configuration><groups>alone</groups><forkCount>1</forkCount></configuration>
+            <configuration><skip>${it.alone.skip}</skip><groups>alone</groups><forkCount>1</forkCount></configuration>
           </execution>
         </executions>
       </plugin>
