@@ -198,12 +198,20 @@ class ExtremeValuesTest {
         }
     }
 
+    /** Each call of {@code getRecordComponents} returns new accessors, whose first use is slow. */
+    private static final ClassValue<RecordComponent[]> COMPONENTS = new ClassValue<>() {
+        @Override
+        protected RecordComponent[] computeValue(Class<?> type) {
+            return type.getRecordComponents();
+        }
+    };
+
     /** Returns the record classes that make up a message. */
     private static String shape(Object value) {
         if (value instanceof List<?> list) return list.isEmpty() ? "" : shape(list.getFirst());
         if (!(value instanceof Record)) return "";
         StringBuilder shape = new StringBuilder(value.getClass().getSimpleName());
-        for (RecordComponent component : value.getClass().getRecordComponents()) {
+        for (RecordComponent component : COMPONENTS.get(value.getClass())) {
             Object part = read(component, value);
             if (part != null) shape.append(' ').append(shape(part));
         }
@@ -241,7 +249,7 @@ class ExtremeValuesTest {
         parts.putIfAbsent(value.getClass().getName(), value);
         if (value instanceof List<?> list) for (Object item : list) collect(item, parts);
         if (!(value instanceof Record)) return;
-        for (RecordComponent item : value.getClass().getRecordComponents()) {
+        for (RecordComponent item : COMPONENTS.get(value.getClass())) {
             Object part = read(item, value);
             if (part == null) continue;
             parts.putIfAbsent(item.getGenericType() + " " + item.getName(), part);
@@ -354,7 +362,7 @@ class ExtremeValuesTest {
                     consumer.accept(fieldPath, copy);
                 });
             case Record message -> {
-                RecordComponent[] components = message.getClass().getRecordComponents();
+                RecordComponent[] components = COMPONENTS.get(message.getClass());
                 Object[] values = new Object[components.length];
                 for (int i = 0; i < values.length; i++) values[i] = read(components[i], message);
                 for (int i = 0; i < values.length; i++) {

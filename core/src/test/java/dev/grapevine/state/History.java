@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -121,11 +122,14 @@ final class History {
      * none.
      */
     String findResurrected(StateStore store) {
-        for (Map.Entry<StateKey, Entry> entry : store.entries().entrySet())
-            for (Sibling sibling : entry.getValue().siblings())
+        if (replacedBy.isEmpty()) return "";
+        List<String> found = new ArrayList<>();
+        store.forEach((key, entry) -> { // unlike entries(), it does not sort: this runs after every change
+            for (Sibling sibling : entry.siblings())
                 for (Dot replacement : replacedBy.getOrDefault(new Dot(sibling.origin(), sibling.version()), Set.of()))
                     if (store.visibleVersion(replacement.origin()) >= replacement.version())
-                        return entry.getKey() + " shows " + sibling + ", which " + replacement + " replaced";
-        return "";
+                        found.add(key + " shows " + sibling + ", which " + replacement + " replaced");
+        });
+        return found.isEmpty() ? "" : found.getFirst();
     }
 }

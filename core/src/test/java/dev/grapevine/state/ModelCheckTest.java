@@ -48,9 +48,15 @@ class ModelCheckTest {
             for (int i = 0; i < NODES; i++) stores[i] = new StateStore(0);
         }
 
-        World copy(String step) {
-            World copy = new World(isLww);
-            for (int i = 0; i < NODES; i++) copy.stores[i] = Stores.copy(stores[i], 0);
+        private World(World original) {
+            isLww = original.isLww;
+            System.arraycopy(original.stores, 0, stores, 0, NODES);
+        }
+
+        /** Copying a store takes most of the time, so the copy shares those that its step does not change. */
+        World copy(String step, int... changed) {
+            World copy = new World(this);
+            for (int node : changed) copy.stores[node] = Stores.copy(stores[node], 0);
             replaced.forEach((dot, overwriters) -> copy.replaced.put(dot, new HashSet<>(overwriters)));
             copy.delayed = delayed;
             copy.writes = writes;
@@ -131,7 +137,7 @@ class ModelCheckTest {
             }
             levelSize = nextLevelSize;
         }
-        assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
+assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
     }
 
     @Test
@@ -155,12 +161,12 @@ class ModelCheckTest {
         List<World> successors = new ArrayList<>();
         for (int node = 0; node < NODES; node++) {
             for (int key = 0; key < KEYS && from.writes < MAX_WRITES; key++) {
-                World written = from.copy(" n" + node + " writes k" + key);
+                World written = from.copy(" n" + node + " writes k" + key, node);
                 write(written, node, key, true);
                 successors.add(written);
                 Entry entry = from.stores[node].get(key(from, key));
                 if (entry == null || entry.isTombstone()) continue;
-                World removed = from.copy(" n" + node + " removes k" + key);
+                World removed = from.copy(" n" + node + " removes k" + key, node);
                 write(removed, node, key, false);
                 successors.add(removed);
             }
@@ -168,13 +174,13 @@ class ModelCheckTest {
                 if (other == node) continue;
                 for (boolean complete : new boolean[] {true, false}) {
                     World sent = from.copy(
-                            " n" + node + (complete ? " sends everything to n" : " sends one update to n") + other);
+                            " n" + node + (complete ? " sends everything to n" : " sends one update to n") + other, other);
                     send(sent.stores[node], sent.stores[other], complete);
                     successors.add(sent);
                 }
                 List<Delta> deltas = pack(from.stores[node], from.stores[other], 48, 1 << 20);
                 if (deltas.size() > 1) {
-                    World last = from.copy(" n" + node + " sends to n" + other + " and only the last message arrives");
+                    World last = from.copy(" n" + node + " sends to n" + other + " and only the last message arrives", other);
                     apply(deltas.subList(deltas.size() - 1, deltas.size()), last.stores[other]);
                     successors.add(last);
                 }
@@ -185,18 +191,18 @@ class ModelCheckTest {
                     successors.add(later);
                 }
                 if (!mayHaveGap(from.stores[other])) continue;
-                World compared = from.copy(" n" + other + " compares with n" + node);
+                World compared = from.copy(" n" + other + " compares with n" + node, other);
                 reconcile(compared.stores[node], compared.stores[other]);
                 successors.add(compared);
             }
             if (from.delayed.to == node && !from.delayed.deltas.isEmpty()) {
-                World received = from.copy(" n" + node + " receives the delayed message");
+                World received = from.copy(" n" + node + " receives the delayed message", node);
                 apply(received.delayed.deltas, received.stores[node]);
                 successors.add(received);
             }
 
             if (!from.stores[node].collector.isEmpty()) {
-                World collected = from.copy(" n" + node + " collects tombstones while isolated");
+                World collected = from.copy(" n" + node + " collects tombstones while isolated", node);
                 collected.stores[node].collector.collect(from.stores[node].collector.requiredVersions(100));
                 successors.add(collected);
             }
@@ -289,7 +295,7 @@ class ModelCheckTest {
     }
 
     private static void assertConverges(World from) {
-        World world = from.copy("; then");
+        World world = from.copy("; then", 0, 1, 2);
         for (int round = 0; round < 4; round++)
             for (int a = 0; a < NODES; a++)
                 for (int b = 0; b < NODES; b++) {
