@@ -13,9 +13,9 @@ import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.HttpException;
-import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Route;
 import dev.grapevine.core.Address;
+import dev.grapevine.runtime.CertificateReloader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -81,12 +81,14 @@ public final class Agent implements AutoCloseable, AgentControl {
         // Checked before the node starts, so that an agent that will exit does not join.
         Duration maxStale = settings.getDuration("max-stale");
         settings.getDuration("checks.min-deregister-after");
-        if (http != null) tls(settings);
+        CertificateReloader tls = http == null
+                ? null
+                : ApiServer.certificate(settings.getString("http.certificate"), settings.getString("http.private-key"));
         Definitions.load(settings, settings.getBoolean("checks.scripts"));
 
         Agent agent = new Agent(NodeFactory.start(settings), settings, loader);
         try {
-            agent.open(settings, http, dns, token.isEmpty() ? null : token, maxStale);
+            agent.open(settings, http, tls, dns, token.isEmpty() ? null : token, maxStale);
             return agent;
         } catch (IOException e) {
             agent.close();
@@ -113,6 +115,7 @@ public final class Agent implements AutoCloseable, AgentControl {
     private void open(
             Settings settings,
             @Nullable InetSocketAddress httpAddress,
+            @Nullable CertificateReloader tls,
             @Nullable InetSocketAddress dnsAddress,
             @Nullable String token,
             Duration maxStale)
@@ -145,7 +148,6 @@ public final class Agent implements AutoCloseable, AgentControl {
                             token != null,
                             settings.getBoolean("http.prefer-zone"))
                     .table();
-            ReloadingKeyStore tls = tls(settings);
             String readToken = settings.getString("http.read-token");
             AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);
             int connections = (int) Math.min(settings.getLong("http.max-connections-per-client"), Integer.MAX_VALUE);
@@ -153,7 +155,7 @@ public final class Agent implements AutoCloseable, AgentControl {
                     "http.address = " + settings.getString("http.address"),
                     () -> new ApiServer(httpAddress, tls, auth, routes, connections));
             resources.add(api);
-            if (tls != null) node.onHealthCheck(new HttpsCertificateCheck(tls));
+            if (tls != null) node.onHealthCheck(tls);
             http = api.address();
         }
         if (dnsAddress != null) {
@@ -164,13 +166,6 @@ public final class Agent implements AutoCloseable, AgentControl {
             dnsPort = server.port();
             dns = Address.of(dnsAddress.getAddress().getAddress(), dnsPort).toString();
         }
-    }
-
-    private static @Nullable ReloadingKeyStore tls(Settings settings) {
-        String certificate = settings.getString("http.certificate");
-        String key = settings.getString("http.private-key");
-        if (certificate.isEmpty() && key.isEmpty()) return null;
-        return new ReloadingKeyStore(Path.of(certificate), Path.of(key));
     }
 
     @FunctionalInterface

@@ -62,7 +62,7 @@ import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.node.tasks.BlockingCalls;
 import dev.grapevine.node.tasks.PeriodicTask;
 import dev.grapevine.node.tasks.Waits;
-import dev.grapevine.node.tls.TlsWatcher;
+import dev.grapevine.node.tls.MemberTls;
 import dev.grapevine.node.topic.PublishBuffer;
 import dev.grapevine.node.topic.Topics;
 import dev.grapevine.recorder.Recorder;
@@ -131,7 +131,7 @@ final class LocalNode implements Grapevine {
             ListenerRegistry listeners,
             @Nullable NodeStore store,
             @Nullable Recorder recorder,
-            @Nullable TlsWatcher tls) {
+            @Nullable MemberTls tls) {
         this.name = config.name;
         this.machine = machine;
         this.driver = driver;

@@ -17,7 +17,7 @@ import dev.grapevine.node.logging.EventLogger;
 import dev.grapevine.node.members.MemberInterner;
 import dev.grapevine.node.seeds.SeedParser;
 import dev.grapevine.node.storage.NodeStore;
-import dev.grapevine.node.tls.TlsWatcher;
+import dev.grapevine.node.tls.MemberTls;
 import dev.grapevine.recorder.Recorder;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.runtime.AdvertisedAddresses;
@@ -57,14 +57,14 @@ final class NodeLauncher {
     private static final String GENERATOR = "L64X128MixRandom";
 
     private final NodeConfig config;
-    private final @Nullable TlsWatcher tls;
+    private final @Nullable MemberTls tls;
     private final TransportSettings transport;
 
     NodeLauncher(NodeConfig config) {
         this.config = config;
         tls = config.tls == null
                 ? null
-                : new TlsWatcher(config.name, config.tls, config.transport.encryption() != EncryptionMode.ACCEPT);
+                : new MemberTls(config.name, config.tls, config.transport.encryption() != EncryptionMode.ACCEPT);
         transport = config.transport.withTls(tls == null ? null : tls.initialAdmission());
     }
 

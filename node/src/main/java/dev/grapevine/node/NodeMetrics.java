@@ -10,7 +10,7 @@ import dev.grapevine.node.codec.DecodingFailures;
 import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.node.metrics.LocalMeters;
-import dev.grapevine.node.tls.TlsWatcher;
+import dev.grapevine.node.tls.MemberTls;
 import dev.grapevine.runtime.Driver;
 import java.util.List;
 import java.util.Locale;
@@ -23,7 +23,7 @@ record NodeMetrics(
         HealthMonitor monitor,
         Driver driver,
         ListenerRegistry listeners,
-        @Nullable TlsWatcher tls,
+        @Nullable MemberTls tls,
         DecodingFailures failures)
         implements LocalMeters.Source {
     @Override

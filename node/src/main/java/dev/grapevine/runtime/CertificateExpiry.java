@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Decides when a certificate chain is overdue for renewal. */
-public final class CertificateExpiry {
+final class CertificateExpiry {
     private static final Duration MAX_NOTICE = Duration.ofDays(30);
     private static final int LEAF_FRACTION =
             5; // of the lifetime; cert-manager renews with a third left, SPIRE with half
@@ -20,7 +20,7 @@ public final class CertificateExpiry {
      *
      * @param chain the leaf first. A root does not count, since peers do not validate it
      */
-    public static Optional<String> warning(List<X509Certificate> chain, Instant now) {
+    static Optional<String> warning(List<X509Certificate> chain, Instant now) {
         for (X509Certificate ca : chain.subList(1, chain.size()))
             if (!ca.getIssuerX500Principal().equals(ca.getSubjectX500Principal()) && isDue(ca, CA_FRACTION, now))
                 return Optional.of("depends on the intermediate CA " + ca.getSubjectX500Principal() + ", which "

@@ -2,6 +2,8 @@ package dev.grapevine.agent.http;
 
 import dev.grapevine.GrapevineException;
 import dev.grapevine.core.Address;
+import dev.grapevine.runtime.CertificateReloader;
+import dev.grapevine.tls.internal.PemSource;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
@@ -11,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -55,11 +58,12 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private final ExecutorService requestThreads = Executors.newVirtualThreadPerTaskExecutor();
+    private final SslContextFactory.Server ssl = new SslContextFactory.Server();
     private final Timeouts timeouts;
     private final int connectionsPerClient;
     private final Javalin javalin;
     private final String address;
-    private final @Nullable Thread certificateWatcher;
+    private final @Nullable CertificateReloader certificate;
 
     /**
      * Binds the address and starts serving.
@@ -67,19 +71,19 @@ public final class ApiServer implements AutoCloseable {
      * @param tls null for plain HTTP
      * @throws java.net.BindException if the address is in use
      */
-    public ApiServer(InetSocketAddress address, @Nullable ReloadingKeyStore tls, AuthFilter auth, List<Route> routes)
+    public ApiServer(InetSocketAddress address, @Nullable CertificateReloader tls, AuthFilter auth, List<Route> routes)
             throws IOException {
         this(address, tls, auth, routes, DEFAULT_CONNECTIONS_PER_CLIENT);
     }
 
     /**
-     * Like {@link #ApiServer(InetSocketAddress, ReloadingKeyStore, AuthFilter, List)}.
+     * Like {@link #ApiServer(InetSocketAddress, CertificateReloader, AuthFilter, List)}.
      *
      * @param connectionsPerClient beyond which an address gets 429; 0 for no limit
      */
     public ApiServer(
             InetSocketAddress address,
-            @Nullable ReloadingKeyStore tls,
+            @Nullable CertificateReloader tls,
             AuthFilter auth,
             List<Route> routes,
             int connectionsPerClient)
@@ -89,7 +93,7 @@ public final class ApiServer implements AutoCloseable {
 
     ApiServer(
             InetSocketAddress address,
-            @Nullable ReloadingKeyStore tls,
+            @Nullable CertificateReloader tls,
             AuthFilter auth,
             List<Route> routes,
             int connectionsPerClient,
@@ -111,10 +115,35 @@ public final class ApiServer implements AutoCloseable {
             channel.close();
             throw e;
         }
-        certificateWatcher = tls == null ? null : tls.watch();
+        certificate = tls;
+        if (tls != null) tls.watch(() -> true, this::serve);
     }
 
-    private void configureServer(JavalinConfig config, ServerSocketChannel channel, @Nullable ReloadingKeyStore tls) {
+    /**
+     * Reads a PEM certificate chain and its private key.
+     *
+     * @return null if neither is set
+     * @throws IllegalArgumentException if the files cannot be used
+     */
+    public static @Nullable CertificateReloader certificate(String chain, String key) {
+        if (chain.isEmpty() && key.isEmpty()) return null;
+        try {
+            PemSource files = new PemSource(null, Path.of(chain), Path.of(key));
+            return new CertificateReloader("https", "http.certificate", files, any -> null); // only clients can tell
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("http.certificate and http.private-key: " + e.getMessage(), e);
+        }
+    }
+
+    private void serve(CertificateReloader.Renewal renewal) {
+        try {
+            ssl.reload(factory -> factory.setSslContext(renewal.context()));
+        } catch (Exception e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
+    }
+
+    private void configureServer(JavalinConfig config, ServerSocketChannel channel, @Nullable CertificateReloader tls) {
         config.startup.showJavalinBanner = false;
         config.startup.showOldJavalinVersionWarning = false;
         config.startup.startupWatcherEnabled = false;
@@ -134,15 +163,14 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private ServerConnector connector(
-            Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable ReloadingKeyStore tls) {
+            Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable CertificateReloader tls) {
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         http.addCustomizer(new IgnoreMethodOverride());
         HttpConnectionFactory factory = new HttpConnectionFactory(http);
         ServerConnector connector;
         if (tls == null) connector = new ServerConnector(server, factory);
         else {
-            SslContextFactory.Server ssl = new SslContextFactory.Server();
-            ssl.setSslContext(tls.context());
+            ssl.setSslContext(tls.current().context());
             // Clients usually connect by IP address, which Jetty's SNI host check would reject.
             http.addCustomizer(new SecureRequestCustomizer(false));
             connector = new ServerConnector(server, ssl, factory);
@@ -185,7 +213,7 @@ public final class ApiServer implements AutoCloseable {
 
     @Override
     public void close() {
-        if (certificateWatcher != null) certificateWatcher.interrupt();
+        if (certificate != null) certificate.close();
         javalin.stop();
         requestThreads.shutdownNow();
     }

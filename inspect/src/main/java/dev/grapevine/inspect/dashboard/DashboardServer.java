@@ -2,12 +2,11 @@ package dev.grapevine.inspect.dashboard;
 
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
-import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Route;
+import dev.grapevine.runtime.CertificateReloader;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -48,8 +47,7 @@ public final class DashboardServer {
         String key = setting("PRIVATE_KEY");
         try {
             AuthFilter.checkProtected(address, token, isOpen());
-            ReloadingKeyStore tls =
-                    chain.isEmpty() && key.isEmpty() ? null : new ReloadingKeyStore(Path.of(chain), Path.of(key));
+            CertificateReloader tls = ApiServer.certificate(chain, key);
             return new ApiServer(address, tls, new AuthFilter(token.isEmpty() ? null : token, hostNames), routes);
         } catch (BindException e) {
             throw new IOException(

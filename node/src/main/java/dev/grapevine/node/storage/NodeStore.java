@@ -9,7 +9,6 @@ import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
-import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.metrics.LocalMeters;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingEvent;
@@ -105,7 +104,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
         } catch (CompletionException e) {
             Throwable cause = e.getCause();
             throw new UncheckedIOException(
-                    "cannot write to dataDirectory: " + (cause == null ? e : cause).getMessage(),
+                    "cannot write to the data directory: " + (cause == null ? e : cause).getMessage(),
                     new IOException(cause));
         }
         return next;
@@ -222,7 +221,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
 
     @Override
     public List<Reason> reasons() {
-        return log.problem(Duration.ofSeconds(HealthMonitor.STALL_SECONDS)).stream()
+        return log.problem(WriteAheadLog.STALL).stream()
                 .map(problem -> new Reason(
                         Kind.DISK_FAILING,
                         List.of(directory.toString()),

@@ -68,7 +68,7 @@ public final class PemFiles {
      *
      * @throws IllegalArgumentException if a file cannot be used; the message is one line that names it
      */
-    public static KeyStore keyStore(Path chain, Path key) {
+    static KeyStore keyStore(Path chain, Path key) {
         Certificate[] certificates = certificates(chain);
         PrivateKey privateKey = privateKey(key, certificates[0].getPublicKey(), chain);
         try {
@@ -181,7 +181,7 @@ public final class PemFiles {
     }
 
     /** Returns the content of a file. */
-    public static byte[] read(Path file) {
+    static byte[] read(Path file) {
         try {
             return Files.readAllBytes(file);
         } catch (IOException e) {

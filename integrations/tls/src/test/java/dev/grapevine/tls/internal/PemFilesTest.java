@@ -1,9 +1,10 @@
-package dev.grapevine.agent.http;
+package dev.grapevine.tls.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.grapevine.tls.internal.PemFiles;
+import dev.grapevine.runtime.CertificateReloader;
+import dev.grapevine.runtime.CertificateReloader.Renewal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.nio.file.attribute.FileTime;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,7 +38,7 @@ class PemFilesTest {
 
     private static void assertRejected(Path chain, Path key, String message) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new ReloadingKeyStore(chain, key))
+                .isThrownBy(() -> new PemSource(null, chain, key))
                 .withMessageContaining(message)
                 .withMessageNotContaining("\n");
         assertThatIllegalArgumentException()
@@ -52,7 +54,7 @@ class PemFilesTest {
         Path key = VECTORS.resolve(kind + "-" + format + ".key");
 
         assertThat(subjects(PemFiles.keyStore(chain, key))).containsExactly("CN=" + kind, "CN=ca");
-        assertThat(new ReloadingKeyStore(chain, key).context()).isNotNull();
+        assertThat(new PemSource(null, chain, key).context()).isNotNull();
         assertThat(PemFiles.context(VECTORS.resolve("ca.pem"), chain, key)).isNotNull();
     }
 
@@ -113,16 +115,19 @@ class PemFilesTest {
     void aRenewalCountsOnceBothFilesAreWritten() throws Exception {
         Path chain = Files.writeString(directory.resolve("chain"), text("ec.pem"));
         Path key = Files.writeString(directory.resolve("key"), text("ec-sec1.key"));
-        ReloadingKeyStore store = new ReloadingKeyStore(chain, key);
+        CertificateReloader reloader = new CertificateReloader("a", "it", new PemSource(null, chain, key), any -> null);
+        List<Renewal> renewals = new ArrayList<>();
 
         overwriteKeepingTheTime(chain, "rsa.pem");
-        store.reload();
-        assertThat(subjects(store.getKeyStore())).startsWith("CN=ec");
-        assertThat(store.failure().orElseThrow()).contains("is not the key of");
+        reloader.reload(renewals::add);
+        assertThat(reloader.current().identity().subject()).isEqualTo("CN=ec");
+        assertThat(renewals).isEmpty();
+        assertThat(reloader.reasons().toString()).contains("TLS_RELOAD_FAILED", "is not the key of");
         overwriteKeepingTheTime(key, "rsa-pkcs1.key");
-        store.reload();
-        assertThat(subjects(store.getKeyStore())).startsWith("CN=rsa");
-        assertThat(store.failure()).isEmpty();
+        reloader.reload(renewals::add);
+        assertThat(reloader.current().identity().subject()).isEqualTo("CN=rsa");
+        assertThat(renewals).hasSize(1);
+        assertThat(reloader.reasons().toString()).doesNotContain("TLS_RELOAD_FAILED");
     }
 
     /** Images and package stores give all files one modification time. */

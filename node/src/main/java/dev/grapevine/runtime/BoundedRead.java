@@ -1,8 +1,9 @@
-package dev.grapevine.node.tls;
+package dev.grapevine.runtime;
 
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -12,27 +13,27 @@ import org.jspecify.annotations.Nullable;
  * A repeated read that may hang or throw anything, such as application code or a file on a lost mount. It runs on another
  * thread, and is not repeated while it hangs. Used by one thread at a time.
  */
-final class BoundedRead<T> {
+public final class BoundedRead<T> {
     private static final long TIMEOUT_SECONDS = 5;
+    private static final Executor READERS =
+            Executors.newCachedThreadPool(SharedThreads.of(Thread.ofPlatform().name("grapevine-tls-reload")));
 
     private final String source;
     private final Callable<T> read;
-    private final Executor executor;
     private @Nullable FutureTask<T> running;
     private long deadlineNanos;
 
-    BoundedRead(String source, Executor executor, Callable<T> read) {
+    public BoundedRead(String source, Callable<T> read) {
         this.source = source;
-        this.executor = executor;
         this.read = read;
     }
 
     /** @throws IllegalStateException if the read failed or is overdue, with a message for the operator */
-    T get() {
+    public T get() {
         if (running == null) {
             running = new FutureTask<>(read);
             deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-            executor.execute(running);
+            READERS.execute(running);
         }
         try {
             T value = running.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);

@@ -1,0 +1,148 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.NodeHealth;
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.TlsProvider;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a certificate current, that of a member or of an HTTPS server, so that a renewal needs no restart. It asks the
+ * provider once a second, keeps what it has if the answer is unusable, and reports to health. Only its own threads call
+ * the provider, so a lost mount blocks neither handshakes nor health. Thread-safe.
+ */
+public final class CertificateReloader implements NodeHealth.Check, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger("dev.grapevine.Grapevine");
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** @param mayTrustFewer whether a CA that was trusted may no longer be */
+    public record Renewal(SSLContext context, boolean mayTrustFewer) {}
+
+    private record Provided(SSLContext context, Set<X509Certificate> authorities) {}
+
+    private final String name;
+    private final String subject;
+    private final BoundedRead<Provided> provider;
+    private final Function<TlsCredentials, @Nullable String> refusal;
+    private Set<X509Certificate> authorities; // used by one thread at a time
+    private volatile TlsCredentials credentials;
+    private volatile List<Reason> reasons = List.of();
+    private volatile @Nullable Thread watcher;
+
+    /**
+     * @param name of the node or server, for the log and the thread
+     * @param subject how health calls the certificate
+     * @param refusal why peers would refuse a certificate, as the rest of a sentence about this node; null if they would not
+     * @throws IllegalArgumentException if the provider has no certificate
+     */
+    public CertificateReloader(
+            String name, String subject, TlsProvider source, Function<TlsCredentials, @Nullable String> refusal) {
+        this.name = name;
+        this.subject = subject;
+        this.refusal = refusal;
+        provider = new BoundedRead<>("the TlsProvider", () -> new Provided(source.context(), source.authorities()));
+        credentials = TlsCredentials.check(source.context());
+        authorities = source.authorities();
+        report(null);
+    }
+
+    public TlsCredentials current() {
+        return credentials;
+    }
+
+    @Override
+    public List<Reason> reasons() {
+        return reasons;
+    }
+
+    /**
+     * Starts a thread that reloads every second until {@link #close}, and calls both arguments.
+     *
+     * @param beforeReload returns false to leave out this one
+     */
+    public void watch(BooleanSupplier beforeReload, Consumer<Renewal> listener) {
+        Thread thread = Thread.ofPlatform().daemon().name(name + "-tls").unstarted(() -> {
+            while (true) {
+                LockSupport.parkNanos(INTERVAL.toNanos());
+                if (watcher == null) return;
+                if (beforeReload.getAsBoolean()) reload(listener);
+            }
+        });
+        watcher = thread;
+        thread.start();
+    }
+
+    /** Asks the provider once. Only for one thread at a time. */
+    public void reload(Consumer<Renewal> listener) {
+        try {
+            renew(provider.get(), listener);
+            report(null);
+        } catch (RuntimeException e) {
+            report(subject + " cannot be reloaded, so the previous one stays in use: " + e.getMessage());
+        }
+    }
+
+    private void renew(Provided provided, Consumer<Renewal> listener) {
+        boolean isSame = provided.context().equals(credentials.context());
+        // A context may renew its certificate by itself, and one that is not valid yet will be.
+        if (isSame && refusal.apply(credentials) == null && expiryWarning().isEmpty()) return;
+        TlsCredentials next = TlsCredentials.check(provided.context());
+        if (isSame && next.chain().equals(credentials.chain())) {
+            credentials = next;
+            return;
+        }
+        String fault = refusal.apply(next);
+        if (fault != null && refusal.apply(credentials) == null)
+            throw new IllegalArgumentException("with the new one, this node " + fault);
+        credentials = next;
+        listener.accept(new Renewal(
+                next.context(), authorities.isEmpty() || !provided.authorities().containsAll(authorities)));
+        authorities = provided.authorities();
+        LOG.info(
+                "{}: reloaded TLS; the certificate is valid until {}",
+                name,
+                Instant.ofEpochMilli(next.identity().notAfterMillis()));
+    }
+
+    private Optional<String> expiryWarning() {
+        return CertificateExpiry.warning(credentials.chain(), Instant.now());
+    }
+
+    private void report(@Nullable String failure) {
+        List<Reason> found = new ArrayList<>();
+        String fault = refusal.apply(credentials);
+        if (fault != null)
+            found.add(new Reason(
+                    Kind.CERTIFICATE_INVALID,
+                    List.of(),
+                    "this node " + credentials.identity().alternativeNames() + " " + fault));
+        else
+            expiryWarning()
+                    .ifPresent(warning ->
+                            found.add(new Reason(Kind.CERTIFICATE_EXPIRING, List.of(), subject + " " + warning)));
+        if (failure != null) found.add(new Reason(Kind.TLS_RELOAD_FAILED, List.of(), failure));
+        for (Reason reason : found) if (!reasons.contains(reason)) LOG.warn("{}: {}", name, reason.message());
+        reasons = List.copyOf(found);
+    }
+
+    @Override
+    public void close() {
+        Thread thread = watcher;
+        watcher = null;
+        if (thread != null) LockSupport.unpark(thread);
+    }
+}
