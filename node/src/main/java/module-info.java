@@ -21,6 +21,8 @@ module dev.grapevine {
             dev.grapevine.redis,
             dev.grapevine.cassandra,
             dev.grapevine.bitcoin;
+    exports dev.grapevine.settings to
+            dev.grapevine.spring;
     exports dev.grapevine.store to
             dev.grapevine.serf,
             dev.grapevine.redis;

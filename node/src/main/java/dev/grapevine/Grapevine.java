@@ -363,42 +363,48 @@ public interface Grapevine extends AutoCloseable {
     /** Stops immediately without a graceful leave, so that peers see a crash. For tests and demos. */
     void kill();
 
-    /** Configures and starts a node. The defaults suit a single data center. Not thread-safe. */
+    /**
+     * Configures and starts a node. The defaults suit a single data center. A method throws {@link IllegalArgumentException}
+     * for a value that is malformed or out of its range. Not thread-safe.
+     */
     interface Builder {
         /**
-         * Sets the cluster name; the default is {@code default}. Packets from other clusters are dropped before they are
-         * decoded.
+         * The cluster's name. Packets from other clusters are dropped before they are decoded. The default is
+         * {@code default}.
          */
         Builder cluster(String cluster);
 
-        /** Selects the timeouts for a kind of network: {@code LOCAL}, {@code LAN} (the default) or {@code WAN}. */
+        /**
+         * The kind of network, which selects the timeouts. It is one of {@code local}, {@code lan}, {@code wan}. The
+         * default is {@code lan}.
+         */
         Builder profile(Profile profile);
 
         /**
-         * Sets the failure detector's probe interval; the default comes from the profile (LAN: 1 s). A longer interval
-         * sends less traffic and detects crashes later; {@code grapevine sim sweep} quantifies the trade-off.
+         * The time between the failure detector's probes. A longer one sends less traffic and detects crashes later;
+         * {@code grapevine sim sweep} shows by how much. The default comes from the profile (LAN: 1 s). It must be
+         * positive and at most ten years.
          */
         Builder probeInterval(Duration interval);
 
         /**
-         * Sets how long a suspect has to refute before it is declared failed, in a cluster of ten; the timeout grows with
-         * the cluster size. The default comes from the profile (LAN: 400 ms). A longer timeout tolerates longer pauses and
-         * detects crashes later.
+         * How long a suspect has to refute before it is declared failed, in a cluster of ten. It grows with the cluster. A
+         * longer one tolerates longer pauses and detects crashes later. The default comes from the profile (LAN: 400 ms).
+         * It must be positive and at most ten years.
          */
         Builder suspicionTimeout(Duration duration);
 
         /**
-         * Enables the phi accrual failure detector (Hayashibara et al., 2004), which adapts the time until a suspicion to
-         * the delays observed for each member. Without it, a member has half a {@link #probeInterval} to respond.
-         *
-         * @param threshold {@code > 0}, typically 8; the time until a suspicion is proportional to it
+         * The threshold of the phi accrual failure detector (Hayashibara et al., 2004), typically 8. That detector adapts
+         * the time until a suspicion to the delays that it has seen from each member, in proportion to the threshold. By
+         * default it is off, and a member has half a probe interval to respond. It must be positive.
          */
         Builder phiAccrual(double threshold);
 
         /**
-         * Sets how long a member stays failed before it is reaped; the default is three days. As with {@link
-         * Grapevine#forceLeave}, its status then becomes {@code LEFT} and its node state is deleted; later it is
-         * dropped from the member list. The shortest setting in the cluster applies.
+         * How long a member stays failed before it is reaped. It then counts as having left, and its node state and
+         * services are deleted. The shortest setting in the cluster applies. It must be positive and at most ten years.
+         * The default is {@code 72h}.
          */
         Builder reapFailedAfter(Duration duration);
 
@@ -410,35 +416,36 @@ public interface Grapevine extends AutoCloseable {
         Builder partialView();
 
         /**
-         * Sets the address to bind for both UDP and TCP. The default is {@code 127.0.0.1:0}: loopback only, on an ephemeral
-         * port. Either wildcard, {@code 0.0.0.0} or {@code [::]}, serves IPv4 and IPv6, as far as the host has them.
-         *
-         * @param address {@code 10.0.0.5} or {@code [::]:7946}; the default port is 7946, and port 0 picks a free one
-         * @throws IllegalArgumentException if it is not an IP literal
+         * The IP address to bind for both UDP and TCP, such as {@code 10.0.0.5} or {@code [::]:7946}. Without a port it is
+         * 7946, and port 0 picks a free one. Either wildcard, {@code 0.0.0.0} or {@code [::]}, serves IPv4 and IPv6, as
+         * far as the host has them. The default is {@code 127.0.0.1:0}.
          */
         Builder bind(String address);
 
         /**
-         * Sets the address advertised to other members, if it differs from the bind address. By default a node bound to a
-         * wildcard advertises the address that reaches its seeds, and switches to the one that a peer observes.
-         *
-         * @param address {@code 10.0.0.5:7946}, an interface name such as {@code eth0}, or {@code host:7946}, which is
-         *     re-resolved periodically and need not resolve yet; the default port is the bound port
-         * @throws IllegalArgumentException if it is none of these
+         * The address at which other members reach this one, if it differs from the bound address. It is an IP address, an
+         * interface such as {@code eth0}, or a host name, which is resolved again and again; without a port, the bound one
+         * applies. By default a node on a wildcard advertises the address that reaches its seeds, and then the one that a
+         * peer observes.
          */
         Builder advertise(String address);
 
-        /** Selects the IP protocols: UDP and TCP (the default), or TCP only, in which case no UDP socket is opened. */
+        /**
+         * The IP protocols: UDP and TCP, or only TCP, in which case no UDP socket is opened. It is one of {@code auto},
+         * {@code tcp}. The default is {@code auto}.
+         */
         Builder transport(TransportMode mode);
 
-        /** Caps path MTU discovery at this UDP payload, {@code 548..8952} bytes; the default is 1,400. */
+        /**
+         * The largest UDP payload that path MTU discovery tries. It must be from 548 to 8952. The default is {@code 1400}.
+         */
         Builder maxPacketBytes(int bytes);
 
         /**
-         * Adds seeds to join through, as {@code host:port} or {@code [v6]:port}; one string may hold a comma-separated
-         * list. The default port is this node's own. The node re-resolves host names and retries indefinitely.
+         * The members to join through, as {@code host:port} or {@code [v6]:port}. Without a port, this node's own applies.
+         * A host name stands for all its addresses. The node resolves it again and retries indefinitely.
          *
-         * @throws IllegalArgumentException if a seed is malformed or empty
+         * <p>Each call adds to the earlier ones, and one string may hold several, separated by commas.
          */
         Builder seeds(String... seeds);
 
@@ -462,33 +469,30 @@ public interface Grapevine extends AutoCloseable {
         Builder tracing(Tracing tracing);
 
         /**
-         * Sets how long the {@link #seeds} may stay silent before this node assumes that no cluster is running yet and
-         * becomes ready without them; the default is 20 s. A node cannot tell that from a partition, so choose a long
-         * timeout if starting empty is worse than starting late. Seeds that are this node itself are not waited for. There is
-         * no cold start while a seed has another key, certificate or cluster name, or a provider lists one as ready.
+         * How long the seeds may stay silent before this node assumes that no cluster is running yet, and becomes ready
+         * without them. A node cannot tell that from a partition, so choose a long timeout if starting empty is worse than
+         * starting late. Seeds that are this node itself are not waited for. There is no cold start while a seed has
+         * another key, certificate or cluster name, or a provider lists one as ready. It must be positive. The default is
+         * {@code 20s}.
          */
         Builder coldStartTimeout(Duration timeout);
 
         /**
-         * Sets this node's tags, which are visible to all members.
+         * This node's tags, which all members see. Together they may take 512 bytes.
          *
-         * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the {@code weight} tag
-         *     is not a valid {@link Ring} weight
+         * <p>No key may be empty, and the tag {@code weight} must be a valid {@link Ring} weight.
          */
         Builder tags(Map<String, String> tags);
 
-        /**
-         * Encrypts all traffic with AES-256-GCM. All nodes of a cluster need the same key.
-         *
-         * @param key 32 bytes
-         */
+        /** Like {@link #encryptionKey(String)}, with the 32 bytes of one key. */
         Builder encryptionKey(byte[] key);
 
         /**
-         * Like {@link #encryptionKey(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
+         * The key that encrypts all traffic with AES-256-GCM, the same on all members. It is 32 bytes in Base64, as
+         * {@code grapevine keygen} prints them, or 64 hexadecimal digits. Up to seven further keys may follow after
+         * commas; they only decrypt.
          *
-         * @param text 32 bytes in Base64, or 64 hexadecimal digits. Up to seven further keys may follow after commas; they only decrypt
-         * @throws IllegalArgumentException if it is null, empty or invalid; the message does not include the key
+         * <p>Null counts as a key that is missing, and is rejected. No error message includes the key.
          */
         Builder encryptionKey(String text);
 
@@ -499,41 +503,57 @@ public interface Grapevine extends AutoCloseable {
          */
         Builder tls(TlsOptions options);
 
-        /** Sets the stage of switching encryption on or off, or of moving from a key to TLS; the default is {@code REQUIRE}. */
+        /**
+         * The stage of switching encryption on or off, or of moving from a key to TLS. It is one of {@code accept},
+         * {@code prefer}, {@code require}. The default is {@code require}.
+         */
         Builder encryptionMode(EncryptionMode mode);
 
         /**
-         * Allows unencrypted traffic on a non-loopback address, where anyone on the network can read and forge packets.
-         * Without this, such a node fails to start unless it has an encryption key.
+         * Allows unencrypted traffic on an address other than loopback, where anyone on the network can read and forge
+         * packets. Without this, such a node fails to start unless it has an encryption key or TLS.
          */
         Builder allowPlaintext();
 
         /**
-         * Persists the node's generation, peer addresses and replicated state in this directory, across restarts. By
-         * default nothing is persisted. Each node needs its own directory.
+         * The directory in which the node's generation, peer addresses and replicated state survive a restart. Each node
+         * needs its own. By default nothing is persisted.
          */
         Builder dataDirectory(Path directory);
 
         /**
-         * Sets the maximum delay between a write and its fsync in the {@link #dataDirectory}; the default is one second. Zero
-         * syncs every batch of writes at once. This bounds what a power failure can lose; a process crash loses nothing
-         * that was handed to the operating system. To wait for the fsync, use {@link ReplicatedState#flush}.
+         * The longest delay between a write and its fsync. Zero syncs every batch of writes at once. This bounds what a
+         * power failure can lose; a crash of the process loses nothing that was handed to the operating system. It must be
+         * from zero to ten years. The default is {@code 1s}.
+         *
+         * <p>To wait for the fsync, use {@link ReplicatedState#flush}.
          */
         Builder fsyncInterval(Duration interval);
 
         /**
-         * Sets how long {@link Grapevine#leave} and {@link Grapevine#close} wait for other members to confirm this node's
-         * acknowledged writes; the default is 20 seconds. A {@link #stateBytesPerSecond} slows that down.
+         * How long a graceful leave waits for other members to confirm this node's acknowledged writes. A limit on the
+         * bandwidth of state replication slows that down. It must be positive. The default is {@code 20s}.
+         *
+         * <p>It applies to {@link Grapevine#leave} and {@link Grapevine#close}.
          */
         Builder drainTimeout(Duration timeout);
 
-        /** Sets how rumors are exchanged: push, pull or push-pull (the default). */
+        /**
+         * How rumors are exchanged. It is one of {@code push}, {@code pull}, {@code push-pull}. The default is
+         * {@code push-pull}.
+         */
         Builder gossipMode(GossipMode mode);
 
-        /** Sets the number of random peers contacted in each rumor round, {@code 1..32}; the default is 1. */
+        /**
+         * The number of random peers that are contacted in each rumor round. It must be from 1 to 32. The default is
+         * {@code 1}.
+         */
         Builder fanout(int fanout);
 
-        /** Sets the interval between rumor rounds, {@code > 0}; the default comes from the profile (LAN: 200 ms). */
+        /**
+         * The time between rumor rounds. The default comes from the profile (LAN: 200 ms). It must be positive and at most
+         * ten years.
+         */
         Builder gossipInterval(Duration interval);
 
         /**
@@ -543,43 +563,43 @@ public interface Grapevine extends AutoCloseable {
         Builder executor(Executor executor);
 
         /**
-         * Sets the heap size that the node's queues and buffers are sized for; the default is the JVM's maximum heap, and
-         * 1 GiB in the testkit. Each listener's queue holds a sixteenth of it, between 4 and 64 MiB; {@code
-         * docs/explanation/runtime.md} lists the other limits. Set it if several nodes share a JVM.
+         * The heap that the node's queues and buffers are sized for. Each listener's queue holds a sixteenth of it,
+         * between 4 and 64 MiB. Set it if several nodes share a JVM. The default is the JVM's maximum heap, and 1 GiB in
+         * the testkit. It must be positive.
          */
         Builder heapBytes(long bytes);
 
         /**
-         * Limits the memory for topic messages retained for retransmission; the default is 1/32 of {@link #heapBytes},
-         * between 2 and 32 MiB.
-         *
-         * @throws IllegalArgumentException if less than 2 MiB
+         * The memory for topic messages that are retained for retransmission. The default is 1/32 of the heap, between 2
+         * and 32 MiB. It must be at least 2 MiB.
          */
         Builder topicBufferBytes(long bytes);
 
         /**
-         * Limits the average bandwidth of state replication, to protect a shared or metered link. By default only the
-         * network and the receivers set the pace. Small writes have priority, with up to half of the limit.
-         *
-         * @throws IllegalArgumentException if less than 1024
+         * A limit on the average bandwidth of state replication, to protect a shared or metered link. Small writes have
+         * priority, with up to half of it. By default only the network and the receivers set the pace. It must be at least
+         * 1 KiB.
          */
         Builder stateBytesPerSecond(long bytes);
 
         /**
-         * Rejects inspection requests from tools such as {@code grapevine members} and {@code doctor}. By default the node responds to
-         * any client that has the encryption key, or to any client at all in an unencrypted cluster.
+         * Rejects the requests of tools such as {@code grapevine members} and {@code doctor}. By default the node responds
+         * to any client that has the encryption key, or to any client at all in an unencrypted cluster.
          */
         Builder disableInspection();
 
         /**
-         * Lets the CLI change the cluster through this node: {@code grapevine force-leave}, {@code state delete}, {@code state quota} and
-         * {@code keyring}. The caller needs the encryption key or an admitted certificate; in an unencrypted cluster it must be on this host.
-         * Each write is logged with its caller.
+         * Lets the CLI change the cluster through this node, as {@code grapevine force-leave}, {@code state delete},
+         * {@code state quota} and {@code keyring} do. The caller needs the encryption key or an admitted certificate; in
+         * an unencrypted cluster it must be on this host. Each write is logged with its caller.
          */
         Builder allowManagementWrites();
 
         /**
-         * Records all inputs of this node, up to 64 MiB, so that {@code grapevine replay} can reproduce the run exactly.
+         * The directory in which all inputs of this node are recorded, so that {@code grapevine replay} can reproduce the
+         * run exactly.
+         *
+         * <p>The recording takes up to 64 MiB.
          */
         Builder record(Path directory);
 

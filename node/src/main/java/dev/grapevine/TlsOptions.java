@@ -65,8 +65,7 @@ public final class TlsOptions {
      * @throws IllegalArgumentException if it has no <code>{name}</code>, or a {@code *} next to it
      */
     public TlsOptions memberName(String pattern) {
-        if (!pattern.contains(Admission.NAME) || pattern.contains("*{") || pattern.contains("}*"))
-            throw new IllegalArgumentException("the member name rule needs {name}, with no * next to it: " + pattern);
+        Admission.checkedNameRule(pattern);
         return new TlsOptions(provider, new Admission(admission.allow(), admission.deny(), pattern), denyFile);
     }
 

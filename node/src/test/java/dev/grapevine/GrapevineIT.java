@@ -15,10 +15,10 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.node.seeds.SeedParser;
 import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketEnvironment;
+import dev.grapevine.settings.SeedParser;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.swim.KnownPeer;
 import java.io.UncheckedIOException;
@@ -326,7 +326,7 @@ class GrapevineIT {
     @Test
     void invalidDurationsNameTheirSetting() {
         assertThatThrownBy(() -> local("a").probeInterval(Duration.ZERO))
-                .hasMessage("probeInterval must be positive: PT0S");
+                .hasMessage("probeInterval must be positive and at most ten years: 0s");
         assertThatThrownBy(() -> local("a").suspicionTimeout(Duration.ZERO)).hasMessageStartingWith("suspicionTimeout");
         assertThatThrownBy(() -> local("a").fsyncInterval(Duration.ofSeconds(-1)))
                 .hasMessageStartingWith("fsyncInterval");

@@ -74,7 +74,7 @@ class TransportSettingsIT {
         assertThatThrownBy(() -> Grapevine.builder("a")
                         .encryptionMode(EncryptionMode.PREFER)
                         .start())
-                .hasMessage("encryptionMode needs an encryptionKey, which is not set");
+                .hasMessage("encryptionMode needs TLS or encryptionKey, which is not set");
     }
 
     @Test

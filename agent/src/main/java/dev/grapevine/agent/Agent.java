@@ -201,14 +201,14 @@ public final class Agent implements AutoCloseable, AgentControl {
 
     @Override
     public void checkKeyringAccess() {
-        if (!initial.keys().isEmpty() && initial.getString("http.token").isEmpty())
+        if (!initial.isEmpty("key") && initial.getString("http.token").isEmpty())
             throw new HttpException(403, "keyring operations need a token: set http.token on the agent");
     }
 
     private synchronized void apply(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
         Definitions configured = Definitions.load(settings, local.allowsScripts());
-        node.setTags(settings.tags()); // the last step that can reject its input
+        node.setTags(settings.getMap("tags")); // the last step that can reject its input
         local.configure(configured.services(), configured.checks());
         configured.warnings().forEach(LOG::warn);
     }

@@ -1,6 +1,5 @@
 package dev.grapevine.agent;
 
-import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.seeds.DnsSrvSeeds;
 import dev.grapevine.seeds.KubernetesSeeds;
@@ -45,12 +44,15 @@ public final class JoinSetting {
         for (String entry : entries) if (isProvider(entry)) naming(entry, () -> parse(entry));
     }
 
-    static void apply(List<String> entries, Grapevine.Builder builder) {
-        for (String entry : entries) {
-            if (isProvider(entry))
-                builder.seedProvider(naming(entry, () -> parse(entry).get()));
-            else builder.seeds(entry);
-        }
+    static List<String> seeds(List<String> entries) {
+        return entries.stream().filter(entry -> !isProvider(entry)).toList();
+    }
+
+    static List<SeedProvider> providers(List<String> entries) {
+        return entries.stream()
+                .filter(JoinSetting::isProvider)
+                .map(entry -> naming(entry, () -> parse(entry).get()))
+                .toList();
     }
 
     private static <T> T naming(String entry, Supplier<T> step) {
@@ -62,7 +64,7 @@ public final class JoinSetting {
                     entry.replaceFirst("(?s).*?(provider=\\S*).*|.*", " $1").stripTrailing();
             throw new IllegalArgumentException(
                     "join" + provider + ": "
-                            + String.valueOf(e.getMessage()).replace("set the API server", "set api_server"),
+                            + e.getMessage(),
                     e);
         }
     }
@@ -125,7 +127,11 @@ public final class JoinSetting {
                 default -> {} // the label selector
             }
         });
-        return builder::build;
+        return () -> {
+            if (!options.containsKey("api_server") && System.getenv("KUBERNETES_SERVICE_HOST") == null)
+                throw new IllegalArgumentException("not in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set): set api_server");
+            return builder.build();
+        };
     }
 
     private static void checkKeys(Map<String, String> options, List<String> known) {

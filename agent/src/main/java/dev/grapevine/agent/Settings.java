@@ -7,16 +7,16 @@ import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
+import dev.grapevine.Grapevine;
 import dev.grapevine.agent.dns.DnsSettings;
 import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.internal.GoDuration;
-import dev.grapevine.management.Key;
+import dev.grapevine.settings.Setting;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,34 +32,14 @@ import org.jspecify.annotations.Nullable;
  * GRAPEVINE_HTTP_ADDRESS}, the configuration file, and the defaults.
  */
 public final class Settings {
+    /** Those of the agent itself. {@link NodeOptions} has those of its node. */
     private static final String DEFAULTS = """
             name = ""            # unique in the cluster; defaults to the host name
-            cluster = default    # nodes with a different cluster name are ignored
             datacenter = dc1     # reported to Consul clients
-            bind = "127.0.0.1"   # gossip address, UDP and TCP; the default port is 7946
-            advertise = ""       # the address that others use, if it differs
-            transport = auto     # auto: UDP and TCP; tcp: no UDP socket is opened
-            max-packet-bytes = 1400 # the largest UDP payload that path MTU discovery tries
-            join = []            # seeds: HOST:PORT, a name for all its addresses, or "provider=k8s ...", "provider=srv ..."
-            cold-start-timeout = 20s # how long seeds may be silent before the agent starts without their data
-            profile = lan        # the failure detector's timeouts: local, lan or wan
-            probe-interval = ""  # overrides the profile's (lan: 1s)
-            suspicion-timeout = "" # overrides the profile's (lan: 400ms)
-            reap-failed-after = 72h # how long a failed member and its services stay listed
-            key = ""             # 32 bytes in Base64 or hex: grapevine keygen. Further keys, after commas, only decrypt
-            encryption-mode = require # accept, prefer, require: the stages of switching encryption on, or of moving to TLS
-            allow-plaintext = false # run without a key on an address other than loopback
-            allow-management-writes = false # let the CLI force members to leave, delete state, set quotas and rotate keys
-            data-directory = ""  # empty to persist nothing
-            tags {}              # attributes of this member that all others see
             tls {
               ca = ""                    # a PEM file with the CAs of the members, for mutual TLS in place of a key
               certificate = ""           # a PEM file with this member's certificate and its chain
               private-key = ""           # a PEM file with its key
-              allow = []                 # patterns of subject alternative names; empty admits all certificates of the CAs
-              deny = []                  # patterns of those that are refused
-              deny-file = ""             # more of them, one per line; reloaded, like the PEM files
-              member-name = ""           # a pattern that ties names to certificates, such as "{name}.example.org"
             }
             http {
               address = "127.0.0.1:8500" # as Consul's; empty for none
@@ -109,8 +90,9 @@ public final class Settings {
      */
     public static Settings of(Map<String, Object> options, @Nullable Path file, Map<String, String> environment) {
         try {
-            Config defaults = ConfigFactory.parseString(
+            Config own = ConfigFactory.parseString(
                     DEFAULTS, ConfigParseOptions.defaults().setOriginDescription("default"));
+            Config defaults = own.withFallback(NodeOptions.defaults());
             Config fromFile = file == null ? ConfigFactory.empty() : read(file);
             Set<String> known = new TreeSet<>(names(defaults));
             for (String name : names(fromFile))
@@ -119,11 +101,11 @@ public final class Settings {
                             fromFile.getValue(name).origin().description() + ": unknown setting '" + name
                                     + "': 'grapevine agent --print-config' lists all");
             Config merged = ConfigFactory.parseMap(options, "command line")
-                    .withFallback(variables(known, environment))
+                    .withFallback(variables(defaults, environment))
                     .withFallback(fromFile)
                     .withFallback(defaults)
                     .resolve();
-            for (Map.Entry<String, ConfigValue> entry : defaults.entrySet())
+            for (Map.Entry<String, ConfigValue> entry : own.entrySet())
                 checkType(merged, entry.getKey(), entry.getValue().valueType());
             Settings settings = new Settings(merged, unknownVariables(known, environment));
             settings.validate(); // before a start joins, or a reload changes anything
@@ -164,14 +146,14 @@ public final class Settings {
         return names;
     }
 
-    private static Config variables(Set<String> names, Map<String, String> environment) {
+    private static Config variables(Config defaults, Map<String, String> environment) {
         Config config = ConfigFactory.empty();
-        for (String name : names) {
+        for (String name : names(defaults)) {
             String variable = variableOf(name);
             String value = environment.get(variable);
             if (value == null || !hasVariable(name)) continue;
             Object parsed =
-                    Set.of("http.names", "config-dir", "tls.allow", "tls.deny").contains(name)
+                    defaults.getValue(name).valueType() == ConfigValueType.LIST
                             ? List.of(value.split(","))
                             : value;
             if (name.equals("join")) parsed = JoinSetting.split(value);
@@ -222,19 +204,28 @@ public final class Settings {
         return config.getLong(name);
     }
 
+    long getBytes(String name) {
+        return config.getBytes(name);
+    }
+
+    double getDouble(String name) {
+        return config.getDouble(name);
+    }
+
+    boolean isEmpty(String name) {
+        return config.getAnyRef(name) instanceof String text && text.isBlank();
+    }
+
     /**
      * Returns the constant that a setting names, in any case.
      *
      * @throws IllegalArgumentException if there is none
      */
-    <E extends Enum<E>> E getEnum(String name, Class<E> type) {
-        List<String> choices = new ArrayList<>();
-        for (E constant : type.getEnumConstants()) {
-            if (constant.name().equalsIgnoreCase(getString(name))) return constant;
-            choices.add(constant.name().toLowerCase(Locale.ROOT));
-        }
-        throw new IllegalArgumentException(
-                name + " = " + getString(name) + " is not one of " + String.join(", ", choices));
+    <E> E getChoice(String name, List<E> choices) {
+        for (E choice : choices)
+            if (Setting.format(choice).equalsIgnoreCase(getString(name).replace('_', '-'))) return choice;
+        throw new IllegalArgumentException(name + " = " + getString(name) + " is not one of "
+                + choices.stream().map(Setting::format).collect(Collectors.joining(", ")));
     }
 
     /** @throws IllegalArgumentException if the setting is not a duration in Go's syntax */
@@ -271,7 +262,7 @@ public final class Settings {
         logLevel();
         logFormat();
         dns();
-        tags();
+        NodeOptions.apply(this, Grapevine.builder("any"));
         JoinSetting.validate(getList("join"));
         if (!getString("datacenter").matches("[\\w-]{1,63}"))
             throw new IllegalArgumentException("datacenter must be 1 to 63 letters, digits, dashes or underscores");
@@ -283,13 +274,6 @@ public final class Settings {
         if (directory != null && Files.exists(directory.resolve("services.jsonl")))
             throw new IllegalArgumentException("data-directory = " + directory
                     + " has the format of Grapevine 0.2.0 and was left unchanged, so run that version or use an empty directory");
-    }
-
-    /** Returns the configured keys, the primary one first. */
-    List<Key> keys() {
-        return getString("key").isEmpty()
-                ? List.of()
-                : Arrays.stream(getString("key").split(",")).map(Key::new).toList();
     }
 
     @Nullable
@@ -312,18 +296,17 @@ public final class Settings {
     }
 
     public LogLevel logLevel() {
-        return getEnum("log.level", LogLevel.class);
+        return getChoice("log.level", List.of(LogLevel.values()));
     }
 
     public LogFormat logFormat() {
-        return getEnum("log.format", LogFormat.class);
+        return getChoice("log.format", List.of(LogFormat.values()));
     }
 
-    /** Returns the member's tags. */
-    Map<String, String> tags() {
-        Map<String, String> tags = new TreeMap<>();
-        config.getConfig("tags").root().forEach((name, value) -> tags.put(name, String.valueOf(value.unwrapped())));
-        return tags;
+    Map<String, String> getMap(String name) {
+        Map<String, String> map = new TreeMap<>();
+        config.getConfig(name).root().forEach((key, value) -> map.put(key, String.valueOf(value.unwrapped())));
+        return map;
     }
 
     /**

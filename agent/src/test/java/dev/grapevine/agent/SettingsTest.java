@@ -1,12 +1,80 @@
 package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.Grapevine;
+import dev.grapevine.core.GossipMode;
+import dev.grapevine.settings.Setting;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SettingsTest {
+    private static Settings settings(Map<String, String> variables) {
+        return Settings.of(Map.of(), null, variables);
+    }
+
+    @Test
+    void valuesOfEveryTypeReachTheBuilder() {
+        Map<String, Object> received = new HashMap<>();
+        Grapevine.Builder builder = (Grapevine.Builder) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Grapevine.Builder.class, Setting.Target.class},
+                (proxy, method, arguments) -> {
+                    received.put(((Setting<?>) arguments[0]).name(), arguments[1]);
+                    return proxy;
+                });
+
+        NodeOptions.apply(
+                settings(Map.of(
+                        "GRAPEVINE_FANOUT", "3",
+                        "GRAPEVINE_GOSSIP_MODE", "push",
+                        "GRAPEVINE_GOSSIP_INTERVAL", "50ms",
+                        "GRAPEVINE_PHI_ACCRUAL", "8.5",
+                        "GRAPEVINE_HEAP_BYTES", "256MiB",
+                        "GRAPEVINE_DISABLE_INSPECTION", "true",
+                        "GRAPEVINE_TLS_DENY", "a,b",
+                        "GRAPEVINE_JOIN", "a:1,b:2")),
+                builder);
+
+        assertThat(received)
+                .containsAllEntriesOf(Map.of(
+                        "fanout", 3L,
+                        "gossip-mode", GossipMode.PUSH,
+                        "gossip-interval", Duration.ofMillis(50),
+                        "phi-accrual", 8.5,
+                        "heap-bytes", 256L << 20,
+                        "disable-inspection", true,
+                        "tls.deny", List.of("a", "b"),
+                        "seeds", List.of("a:1", "b:2")))
+                .containsEntry("reap-failed-after", Duration.ofDays(3))
+                .doesNotContainKey("probe-interval");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            GRAPEVINE_FANOUT             | 33       | fanout must be from 1 to 32: 33
+            GRAPEVINE_GOSSIP_MODE        | shout    | gossip-mode = shout is not one of push, pull, push-pull
+            GRAPEVINE_PROBE_INTERVAL     | 0s       | probe-interval must be positive and at most ten years: 0s
+            GRAPEVINE_TOPIC_BUFFER_BYTES | 1MiB     | topic-buffer-bytes must be at least 2 MiB: 1048576
+            GRAPEVINE_KEY                | short    | key must be 32 bytes in Base64
+            GRAPEVINE_JOIN               | a:b      | join: invalid seed "a:b"
+            GRAPEVINE_BIND               | fanout   | invalid bind address "fanout"
+            GRAPEVINE_ADVERTISE          | my dataDirectory | invalid advertise address "my dataDirectory"
+            """)
+    void anErrorUsesTheAgentsNameAndLeavesTheValueAlone(String variable, String value, String message) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> settings(Map.of(variable, value)))
+                .withMessageStartingWith(message);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "GRAPEVINE_DATA_DIR, x, 1",

@@ -11,13 +11,11 @@ import dev.grapevine.core.GossipMode;
  * @param continuous true to gossip in every round; false to stop while no rumor is hot
  */
 public record RumorSettings(long intervalNanos, int fanout, GossipMode mode, boolean continuous) {
+    public static final int MAX_FANOUT = 32;
+
     public RumorSettings {
         if (intervalNanos <= 0) throw new IllegalArgumentException("intervalNanos must be positive: " + intervalNanos);
-        checkFanout(fanout);
-    }
-
-    /** Throws {@link IllegalArgumentException} if the fanout is out of range. */
-    public static void checkFanout(int fanout) {
-        if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout must be in 1..32: " + fanout);
+        if (fanout < 1 || fanout > MAX_FANOUT)
+            throw new IllegalArgumentException("fanout must be in 1.." + MAX_FANOUT + ": " + fanout);
     }
 }

@@ -14,6 +14,8 @@ import dev.grapevine.state.StateSettings;
  */
 public record ProtocolSettings(
         long bufferBytes, long topicBufferBytes, long stateBytesPerSecond, long historyNanos, boolean persistState) {
+    public static final long MIN_TOPIC_BUFFER_BYTES = 2L << 20;
+    public static final long MIN_STATE_BYTES_PER_SECOND = 1024;
     private static final long MIN_BUFFER_BYTES = 4L << 20;
     private static final long MAX_BUFFER_BYTES = 64L << 20;
 
@@ -24,9 +26,9 @@ public record ProtocolSettings(
     public ProtocolSettings {
         if (bufferBytes < MIN_BUFFER_BYTES)
             throw new IllegalArgumentException("bufferBytes must be at least 4 MiB: " + bufferBytes);
-        if (topicBufferBytes < 2 << 20)
+        if (topicBufferBytes < MIN_TOPIC_BUFFER_BYTES)
             throw new IllegalArgumentException("topicBufferBytes must be at least 2 MiB: " + topicBufferBytes);
-        if (stateBytesPerSecond < 1024)
+        if (stateBytesPerSecond < MIN_STATE_BYTES_PER_SECOND)
             throw new IllegalArgumentException("stateBytesPerSecond must be at least 1024: " + stateBytesPerSecond);
     }
 

@@ -58,7 +58,7 @@ final class Extensions implements ExtensionHost {
         this.suspension = suspension;
         this.heapBytes = heapBytes;
         hasArbiter = config.arbiter != null;
-        hasSeeds = !config.seeds.isEmpty() || !config.seedProviders.isEmpty();
+        hasSeeds = !config.seeds().isEmpty() || !config.seedProviders.isEmpty();
     }
 
     @Override

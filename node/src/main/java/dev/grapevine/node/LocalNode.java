@@ -1,6 +1,14 @@
 package dev.grapevine.node;
 
 import static dev.grapevine.node.logging.OperatorLog.LOG;
+import static dev.grapevine.settings.SettingTable.ALLOW_MANAGEMENT_WRITES;
+import static dev.grapevine.settings.SettingTable.CLUSTER;
+import static dev.grapevine.settings.SettingTable.COLD_START_TIMEOUT;
+import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
+import static dev.grapevine.settings.SettingTable.DISABLE_INSPECTION;
+import static dev.grapevine.settings.SettingTable.DRAIN_TIMEOUT;
+import static dev.grapevine.settings.SettingTable.HEAP_BYTES;
+import static dev.grapevine.settings.SettingTable.TRANSPORT;
 
 import dev.grapevine.Aggregate;
 import dev.grapevine.ClusterTimeoutException;
@@ -53,7 +61,6 @@ import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.rpc.LocalRpc;
 import dev.grapevine.node.rumor.Rumors;
 import dev.grapevine.node.seeds.SeedDiscovery;
-import dev.grapevine.node.seeds.SeedParser;
 import dev.grapevine.node.services.LocalServiceRegistry;
 import dev.grapevine.node.state.LocalReplicatedState;
 import dev.grapevine.node.state.Replica;
@@ -72,6 +79,7 @@ import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Spans;
+import dev.grapevine.settings.SeedParser;
 import dev.grapevine.stack.Arguments;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
@@ -151,10 +159,10 @@ final class LocalNode implements Grapevine {
 
         // The features.
         discovery = new SeedDiscovery(
-                config.cluster,
+                config.get(CLUSTER),
                 config.seedProviders,
-                config.coldStartTimeout,
-                config.bind.port() == 0 && !binding.isSimulated(),
+                config.get(COLD_START_TIMEOUT),
+                config.bind().port() == 0 && !binding.isSimulated(),
                 blocking,
                 machine,
                 driver,
@@ -170,7 +178,7 @@ final class LocalNode implements Grapevine {
                 store,
                 config.arbiter == null
                         ? null
-                        : new ArbiterCalls(config.arbiter, config.cluster, driver, blocking, meters),
+                        : new ArbiterCalls(config.arbiter, config.get(CLUSTER), driver, blocking, meters),
                 operations);
         rpc = new LocalRpc(driver, members, rings, meters, spans, operations, decodingFailures, bufferBytes);
         PublishBuffer published =
@@ -179,7 +187,7 @@ final class LocalNode implements Grapevine {
         rumors = new Rumors(driver, listeners, decodingFailures);
 
         // Suspending and leaving.
-        suspension = new Suspension(name, config.transport.mode(), config.drainTimeout, driver, resources);
+        suspension = new Suspension(name, config.get(TRANSPORT), config.get(DRAIN_TIMEOUT), driver, resources);
         extensions = new Extensions(
                 config,
                 driver,
@@ -189,7 +197,7 @@ final class LocalNode implements Grapevine {
                 rings,
                 router.health(),
                 suspension,
-                config.heapBytesIn(binding.heapBytes()));
+                config.find(HEAP_BYTES).orElse(binding.heapBytes()));
         gracefulLeave = new GracefulLeave(
                 name,
                 driver,
@@ -199,13 +207,13 @@ final class LocalNode implements Grapevine {
                         .thenCompose(done -> rings.handOff())
                         .thenRun(published::beforeDrain)
                         .thenRun(replica.writes()::stopAccepting),
-                config.drainTimeout,
+                config.get(DRAIN_TIMEOUT),
                 () -> store == null ? machine.state().quotas().collectionCount() : 0);
 
         // What operators see.
         readiness = new Readiness(members, this::services, rpc, discovery);
         health = new HealthMonitor(
-                name, config.cluster, driver, router.health(), this::isClosed, readiness::isReady, log);
+                name, config.get(CLUSTER), driver, router.health(), this::isClosed, readiness::isReady, log);
         List.of(operations, rings, listeners, discovery, decodingFailures.recent)
                 .forEach(health::add);
         if (tls != null) health.add(tls);
@@ -224,9 +232,9 @@ final class LocalNode implements Grapevine {
                 extensions::all,
                 keyring(),
                 config.keyringFile(),
-                config.allowManagementWrites);
+                config.get(ALLOW_MANAGEMENT_WRITES));
         InspectionHandler inspections = new InspectionHandler(
-                members, health, this::metrics, driver, management, machine.settings(), config.inspectable);
+                members, health, this::metrics, driver, management, machine.settings(), !config.get(DISABLE_INSPECTION));
 
         // What the machine tells the features.
         router.reportOutcomesTo(operations);
@@ -250,12 +258,12 @@ final class LocalNode implements Grapevine {
     /** Joins the seeds last, so that the application can register its handlers before peers know the node. */
     void start(NodeConfig config, @Nullable EventLogger logger, Consumer<? super Grapevine> setup) {
         if (logger != null) logger.explainAlone(discovery::problems);
-        discovery.expect(config.seeds);
+        discovery.expect(config.seeds());
         readiness.start(health, driver.executor());
         setup.accept(this);
         listeners.open(driver);
         discovery.start();
-        if (config.dataDirectory != null) LocalServiceRegistry.scheduleRestartCleanup(this::services, driver);
+        if (config.find(DATA_DIRECTORY).isPresent()) LocalServiceRegistry.scheduleRestartCleanup(this::services, driver);
     }
 
     private Management management(String caller) {

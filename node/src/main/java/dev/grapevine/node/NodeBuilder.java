@@ -1,16 +1,45 @@
 package dev.grapevine.node;
 
+import static dev.grapevine.settings.SettingTable.ADVERTISE;
+import static dev.grapevine.settings.SettingTable.ALLOW_MANAGEMENT_WRITES;
+import static dev.grapevine.settings.SettingTable.ALLOW_PLAINTEXT;
+import static dev.grapevine.settings.SettingTable.BIND;
+import static dev.grapevine.settings.SettingTable.CLUSTER;
+import static dev.grapevine.settings.SettingTable.COLD_START_TIMEOUT;
+import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
+import static dev.grapevine.settings.SettingTable.DISABLE_INSPECTION;
+import static dev.grapevine.settings.SettingTable.DRAIN_TIMEOUT;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_MODE;
+import static dev.grapevine.settings.SettingTable.FANOUT;
+import static dev.grapevine.settings.SettingTable.FSYNC_INTERVAL;
+import static dev.grapevine.settings.SettingTable.GOSSIP_INTERVAL;
+import static dev.grapevine.settings.SettingTable.GOSSIP_MODE;
+import static dev.grapevine.settings.SettingTable.HEAP_BYTES;
+import static dev.grapevine.settings.SettingTable.MAX_PACKET_BYTES;
+import static dev.grapevine.settings.SettingTable.PARTIAL_VIEW;
+import static dev.grapevine.settings.SettingTable.PHI_ACCRUAL;
+import static dev.grapevine.settings.SettingTable.PROBE_INTERVAL;
+import static dev.grapevine.settings.SettingTable.PROFILE;
+import static dev.grapevine.settings.SettingTable.REAP_FAILED_AFTER;
+import static dev.grapevine.settings.SettingTable.RECORD;
+import static dev.grapevine.settings.SettingTable.RECORD_MAX_BYTES;
+import static dev.grapevine.settings.SettingTable.SEEDS;
+import static dev.grapevine.settings.SettingTable.STATE_BYTES_PER_SECOND;
+import static dev.grapevine.settings.SettingTable.SUSPICION_TIMEOUT;
+import static dev.grapevine.settings.SettingTable.TAGS;
+import static dev.grapevine.settings.SettingTable.TOPIC_BUFFER_BYTES;
+import static dev.grapevine.settings.SettingTable.TRANSPORT;
+
 import dev.grapevine.Arbiter;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine.Builder;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.TlsOptions;
-import dev.grapevine.core.Address;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.Profile;
-import dev.grapevine.node.seeds.SeedParser;
-import dev.grapevine.recorder.RecorderSettings;
-import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.settings.Setting;
+import dev.grapevine.settings.SettingTable;
 import dev.grapevine.stack.Arguments;
 import dev.grapevine.tracing.Tracing;
 import dev.grapevine.transport.EncryptionMode;
@@ -18,16 +47,16 @@ import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.EncryptionKeys;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
-/** Checks the settings of a node and collects them. */
-public final class NodeBuilder implements Builder {
-    private static final int DEFAULT_PORT = 7946;
-
+/** Gives each row of the {@link SettingTable} its method. */
+public final class NodeBuilder implements Builder, Setting.Target {
     private final NodeConfig config;
 
     /** See {@link Grapevine#builder}. */
@@ -36,99 +65,77 @@ public final class NodeBuilder implements Builder {
     }
 
     @Override
-    public Builder cluster(String cluster) {
-        if (cluster.isBlank()) throw new IllegalArgumentException("cluster must not be blank");
-        config.cluster = cluster;
+    public <T> Builder set(Setting<T> setting, T value) {
+        config.set(setting, value);
         return this;
+    }
+
+    @Override
+    public Builder cluster(String cluster) {
+        return set(CLUSTER, cluster);
     }
 
     @Override
     public Builder profile(Profile profile) {
-        config.profile = Objects.requireNonNull(profile, "profile must not be null");
-        return this;
+        return set(PROFILE, profile);
     }
 
     @Override
     public Builder probeInterval(Duration interval) {
-        config.probeInterval = period("probeInterval", interval);
-        return this;
+        return set(PROBE_INTERVAL, interval);
     }
 
     @Override
     public Builder suspicionTimeout(Duration duration) {
-        config.suspicionTimeout = period("suspicionTimeout", duration);
-        return this;
+        return set(SUSPICION_TIMEOUT, duration);
     }
 
     @Override
     public Builder phiAccrual(double threshold) {
-        if (!(threshold > 0)) throw new IllegalArgumentException("phiAccrual threshold must be positive: " + threshold);
-        config.phiThreshold = threshold;
-        return this;
-    }
-
-    /** Checks a duration that the node multiplies and adds to its clock, which overflows after 292 years. */
-    private static Duration period(String setting, Duration duration) {
-        if (duration.compareTo(ChronoUnit.DECADES.getDuration()) > 0)
-            throw new IllegalArgumentException(setting + " must be at most ten years: " + duration);
-        return positive(setting, duration);
-    }
-
-    private static Duration positive(String setting, Duration duration) {
-        if (!duration.isPositive()) throw new IllegalArgumentException(setting + " must be positive: " + duration);
-        return duration;
+        return set(PHI_ACCRUAL, threshold);
     }
 
     @Override
     public Builder reapFailedAfter(Duration duration) {
-        config.reapFailedAfter = period("reapFailedAfter", duration);
-        return this;
+        return set(REAP_FAILED_AFTER, duration);
     }
 
     @Override
     public Builder partialView() {
-        config.partialView = true;
-        return this;
+        return set(PARTIAL_VIEW, true);
     }
 
     @Override
     public Builder bind(String address) {
-        config.bind = NodeLauncher.parseBindAddress(address, DEFAULT_PORT);
-        return this;
+        return set(BIND, address);
     }
 
     @Override
     public Builder advertise(String address) {
-        String error = Address.parse(address, 0) == null ? SeedParser.validate(address) : null;
-        if (error != null)
-            throw new IllegalArgumentException("invalid advertise address \"" + address + "\": " + error);
-        config.advertised = address;
-        return this;
+        return set(ADVERTISE, address);
     }
 
     @Override
     public Builder transport(TransportMode mode) {
-        config.transport = config.transport.withMode(Objects.requireNonNull(mode, "transport must not be null"));
-        return this;
+        return set(TRANSPORT, mode);
     }
 
     @Override
     public Builder maxPacketBytes(int bytes) {
-        config.transport = config.transport.withMaxPacketBytes(bytes);
-        return this;
+        return set(MAX_PACKET_BYTES, (long) bytes);
     }
 
     @Override
     public Builder seeds(String... seeds) {
-        for (String seed : seeds)
-            config.seeds.addAll(SeedParser.parse(Objects.requireNonNull(seed, "seeds must not contain null")));
-        return this;
+        for (String seed : seeds) Objects.requireNonNull(seed, "seeds must not contain null");
+        return set(SEEDS, Stream.concat(config.get(SEEDS).stream(), Stream.of(seeds)).toList());
     }
 
     @Override
     public Builder seedProvider(SeedProvider provider) {
         Objects.requireNonNull(provider, "seedProvider must not be null");
-        positive("the pollInterval of a seedProvider", provider.pollInterval());
+        if (!provider.pollInterval().isPositive())
+            throw new IllegalArgumentException("the pollInterval of a seedProvider must be positive: " + provider.pollInterval());
         config.seedProviders.add(provider);
         return this;
     }
@@ -147,26 +154,23 @@ public final class NodeBuilder implements Builder {
 
     @Override
     public Builder coldStartTimeout(Duration timeout) {
-        config.coldStartTimeout = positive("coldStartTimeout", timeout);
-        return this;
+        return set(COLD_START_TIMEOUT, timeout);
     }
 
     @Override
     public Builder tags(Map<String, String> tags) {
-        config.tags = Arguments.tags(tags);
-        return this;
+        return set(TAGS, new LinkedHashMap<>(tags));
     }
 
     @Override
     public Builder encryptionKey(byte[] key) {
-        config.keys = EncryptionKeys.of(key);
-        return this;
+        EncryptionKeys.checkLength(key);
+        return set(ENCRYPTION_KEY, Base64.getEncoder().encodeToString(key));
     }
 
     @Override
     public Builder encryptionKey(String text) {
-        config.keys = NodeConfig.parseKeys(text);
-        return this;
+        return set(ENCRYPTION_KEY, Objects.requireNonNullElse(text, "")); // as from a variable that is not set
     }
 
     @Override
@@ -177,54 +181,42 @@ public final class NodeBuilder implements Builder {
 
     @Override
     public Builder encryptionMode(EncryptionMode mode) {
-        config.transport =
-                config.transport.withEncryption(Objects.requireNonNull(mode, "encryptionMode must not be null"));
-        return this;
+        return set(ENCRYPTION_MODE, mode);
     }
 
     @Override
     public Builder allowPlaintext() {
-        config.allowPlaintext = true;
-        return this;
+        return set(ALLOW_PLAINTEXT, true);
     }
 
     @Override
     public Builder dataDirectory(Path directory) {
-        config.dataDirectory = Objects.requireNonNull(directory, "dataDirectory must not be null");
-        return this;
+        return set(DATA_DIRECTORY, directory);
     }
 
     @Override
     public Builder fsyncInterval(Duration interval) {
-        if (interval.isNegative())
-            throw new IllegalArgumentException("fsyncInterval must not be negative: " + interval);
-        config.fsyncInterval = interval.isZero() ? interval : period("fsyncInterval", interval);
-        return this;
+        return set(FSYNC_INTERVAL, interval);
     }
 
     @Override
     public Builder drainTimeout(Duration timeout) {
-        config.drainTimeout = positive("drainTimeout", timeout);
-        return this;
+        return set(DRAIN_TIMEOUT, timeout);
     }
 
     @Override
     public Builder gossipMode(GossipMode mode) {
-        config.gossipMode = Objects.requireNonNull(mode, "gossipMode must not be null");
-        return this;
+        return set(GOSSIP_MODE, mode);
     }
 
     @Override
     public Builder fanout(int fanout) {
-        RumorSettings.checkFanout(fanout);
-        config.fanout = fanout;
-        return this;
+        return set(FANOUT, (long) fanout);
     }
 
     @Override
     public Builder gossipInterval(Duration interval) {
-        config.gossipInterval = period("gossipInterval", interval);
-        return this;
+        return set(GOSSIP_INTERVAL, interval);
     }
 
     @Override
@@ -235,45 +227,38 @@ public final class NodeBuilder implements Builder {
 
     @Override
     public Builder heapBytes(long bytes) {
-        if (bytes <= 0) throw new IllegalArgumentException("heapBytes must be positive: " + bytes);
-        config.heapBytes = bytes;
-        return this;
+        return set(HEAP_BYTES, bytes);
     }
 
     @Override
     public Builder topicBufferBytes(long bytes) {
-        config.topicBufferBytes = config.protocols.withTopicBufferBytes(bytes).topicBufferBytes(); // validates it
-        return this;
+        return set(TOPIC_BUFFER_BYTES, bytes);
     }
 
     @Override
     public Builder stateBytesPerSecond(long bytes) {
-        config.protocols = config.protocols.withStateBytesPerSecond(bytes);
-        return this;
+        return set(STATE_BYTES_PER_SECOND, bytes);
     }
 
     @Override
     public Builder disableInspection() {
-        config.inspectable = false;
-        return this;
+        return set(DISABLE_INSPECTION, true);
     }
 
     @Override
     public Builder allowManagementWrites() {
-        config.allowManagementWrites = true;
-        return this;
+        return set(ALLOW_MANAGEMENT_WRITES, true);
     }
 
     @Override
     public Builder record(Path directory) {
-        config.recording = RecorderSettings.in(directory);
-        return this;
+        return set(RECORD, directory);
     }
 
     @Override
     public Builder record(Path directory, long maxBytes) {
-        config.recording = RecorderSettings.in(directory).withMaxBytes(maxBytes);
-        return this;
+        set(RECORD_MAX_BYTES, maxBytes);
+        return set(RECORD, directory);
     }
 
     @Override

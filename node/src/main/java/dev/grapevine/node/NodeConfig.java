@@ -1,41 +1,63 @@
 package dev.grapevine.node;
 
+import static dev.grapevine.settings.SettingTable.BIND;
+import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_MODE;
+import static dev.grapevine.settings.SettingTable.FANOUT;
+import static dev.grapevine.settings.SettingTable.GOSSIP_INTERVAL;
+import static dev.grapevine.settings.SettingTable.GOSSIP_MODE;
+import static dev.grapevine.settings.SettingTable.HEAP_BYTES;
+import static dev.grapevine.settings.SettingTable.MAX_PACKET_BYTES;
+import static dev.grapevine.settings.SettingTable.PARTIAL_VIEW;
+import static dev.grapevine.settings.SettingTable.PHI_ACCRUAL;
+import static dev.grapevine.settings.SettingTable.PROBE_INTERVAL;
+import static dev.grapevine.settings.SettingTable.PROFILE;
+import static dev.grapevine.settings.SettingTable.REAP_FAILED_AFTER;
+import static dev.grapevine.settings.SettingTable.RECORD;
+import static dev.grapevine.settings.SettingTable.RECORD_MAX_BYTES;
+import static dev.grapevine.settings.SettingTable.SEEDS;
+import static dev.grapevine.settings.SettingTable.STATE_BYTES_PER_SECOND;
+import static dev.grapevine.settings.SettingTable.SUSPICION_TIMEOUT;
+import static dev.grapevine.settings.SettingTable.TLS_ALLOW;
+import static dev.grapevine.settings.SettingTable.TLS_DENY;
+import static dev.grapevine.settings.SettingTable.TLS_DENY_FILE;
+import static dev.grapevine.settings.SettingTable.TLS_MEMBER_NAME;
+import static dev.grapevine.settings.SettingTable.TOPIC_BUFFER_BYTES;
+import static dev.grapevine.settings.SettingTable.TRANSPORT;
+
 import dev.grapevine.Arbiter;
-import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.core.Address;
-import dev.grapevine.core.GossipMode;
-import dev.grapevine.membership.Profile;
-import dev.grapevine.membership.Tags;
 import dev.grapevine.node.keys.KeyringFile;
 import dev.grapevine.recorder.RecorderSettings;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.settings.InvalidSettingException;
+import dev.grapevine.settings.SeedParser;
+import dev.grapevine.settings.Setting;
+import dev.grapevine.settings.SettingTable;
 import dev.grapevine.stack.ProtocolSettings;
-import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.tracing.Tracing;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.engine.Admission;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The settings collected by {@link Grapevine.Builder}, with their defaults. Null means unset, or the default of the profile. */
+/** What {@link NodeBuilder} has collected: values for the {@link SettingTable}, and the objects that only code can supply. */
 final class NodeConfig {
-    private static final String HOW_TO_GET_A_KEY =
-            "generate one with \"grapevine keygen\" or \"openssl rand -base64 32\"";
-
-    /** What Spring and Kubernetes leave in place of a variable that is not set. */
-    private static final Pattern PLACEHOLDER = Pattern.compile("\\$[{(]([\\w.-]+)[})]");
-
     final String name;
-    final List<String> seeds = new ArrayList<>();
     final List<SeedProvider> seedProviders = new ArrayList<>();
+    private final Map<Setting<?>, Object> values = new IdentityHashMap<>();
 
     @Nullable
     Arbiter arbiter;
@@ -43,96 +65,99 @@ final class NodeConfig {
     @Nullable
     Tracing tracing;
 
-    String cluster = "default";
-    Profile profile = Profile.LAN;
-
-    @Nullable
-    Duration probeInterval;
-
-    @Nullable
-    Duration suspicionTimeout;
-
-    double phiThreshold;
-
-    @Nullable
-    Duration reapFailedAfter;
-
-    Duration coldStartTimeout = Duration.ofNanos(MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS);
-    boolean partialView;
-    boolean inspectable = true;
-    boolean allowManagementWrites;
-    Address bind = Address.loopback(0);
-
-    @Nullable
-    String advertised;
-
-    TransportSettings transport = TransportSettings.DEFAULT;
-    Tags tags = Tags.NONE;
-
-    @Nullable
-    EncryptionKeys keys;
-
     @Nullable
     TlsOptions tls;
 
-    boolean allowPlaintext;
-
-    @Nullable
-    Path dataDirectory;
-
-    Duration fsyncInterval = Duration.ofSeconds(1);
-    Duration drainTimeout = Duration.ofSeconds(20);
-    GossipMode gossipMode = GossipMode.PUSH_PULL;
-    int fanout = 1;
-
-    @Nullable
-    Duration gossipInterval;
-
     @Nullable
     Executor executor;
-
-    ProtocolSettings protocols = ProtocolSettings.DEFAULT;
-    long heapBytes; // 0 for the environment's
-    long topicBufferBytes; // 0 to follow the heap
-
-    @Nullable
-    RecorderSettings recording;
 
     NodeConfig(String name) {
         this.name = name;
     }
 
-    static byte[] parseKey(String text) {
-        Matcher placeholder = PLACEHOLDER.matcher(text.strip());
-        if (placeholder.matches())
-            throw new IllegalArgumentException("encryptionKey is not set: the variable " + placeholder.group(1)
-                    + " has no value; " + HOW_TO_GET_A_KEY);
-
-        return EncryptionKeys.parse(text)
-                .orElseThrow(() ->
-                        new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; " + HOW_TO_GET_A_KEY));
+    <T> void set(Setting<T> setting, T value) {
+        values.put(setting, setting.check(value));
     }
 
-    /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */
-    ProtocolSettings protocolsFor(long environmentHeapBytes) {
-        ProtocolSettings sized = protocols.forHeap(heapBytesIn(environmentHeapBytes));
-        return topicBufferBytes > 0 ? sized.withTopicBufferBytes(topicBufferBytes) : sized;
+    /** Returns the value, or else the default if there is one. */
+    @SuppressWarnings("unchecked") // see set
+    <T> Optional<T> find(Setting<T> setting) {
+        return Optional.ofNullable((T) values.get(setting)).or(() -> Optional.ofNullable(setting.defaultValue()));
     }
 
-    /** Parses keys that are separated by commas, the primary one first. */
-    static EncryptionKeys parseKeys(@Nullable String text) {
-        if (text == null || text.isBlank())
-            throw new IllegalArgumentException("encryptionKey is not set; " + HOW_TO_GET_A_KEY);
-        return EncryptionKeys.ofAll(
-                Arrays.stream(text.split(",", -1)).map(NodeConfig::parseKey).toList());
+    /** Returns the value of a setting that has a default. */
+    <T> T get(Setting<T> setting) {
+        return find(setting).orElseThrow();
+    }
+
+    Address bind() {
+        return SettingTable.parseBind(get(BIND));
+    }
+
+    List<String> seeds() {
+        return get(SEEDS).stream().flatMap(text -> SeedParser.parse(text).stream()).toList();
+    }
+
+    @Nullable
+    EncryptionKeys keys() {
+        return find(ENCRYPTION_KEY).map(SettingTable::parseKeys).orElse(null);
     }
 
     @Nullable
     KeyringFile keyringFile() {
-        return KeyringFile.of(dataDirectory, keys);
+        return KeyringFile.of(find(DATA_DIRECTORY).orElse(null), keys());
     }
 
-    long heapBytesIn(long environmentHeapBytes) {
-        return heapBytes > 0 ? heapBytes : environmentHeapBytes;
+    /** Returns the options of TLS, with the rules that were set as text; null without TLS. */
+    @Nullable
+    TlsOptions tlsWithRules() {
+        if (tls == null) return null;
+        TlsOptions options = tls.allow(get(TLS_ALLOW).toArray(String[]::new)).deny(get(TLS_DENY).toArray(String[]::new));
+        options = find(TLS_DENY_FILE).map(options::denyFile).orElse(options);
+        return find(TLS_MEMBER_NAME).map(options::memberName).orElse(options);
+    }
+
+    TransportSettings transport(@Nullable Admission admission) {
+        return new TransportSettings(get(TRANSPORT), get(MAX_PACKET_BYTES).intValue(), get(ENCRYPTION_MODE), admission);
+    }
+
+    MembershipSettings membership() {
+        MembershipSettings settings = MembershipSettings.of(get(PROFILE)).reapFailedAfter(get(REAP_FAILED_AFTER));
+        settings = find(PROBE_INTERVAL).map(settings::probeInterval).orElse(settings);
+        settings = find(SUSPICION_TIMEOUT).map(settings::suspicionTimeout).orElse(settings);
+        settings = find(PHI_ACCRUAL).map(settings::phiAccrual).orElse(settings);
+        return get(PARTIAL_VIEW) ? settings.withPartialView() : settings;
+    }
+
+    RumorSettings rumors() {
+        long periodNanos = find(GOSSIP_INTERVAL).map(Duration::toNanos).orElse(membership().gossipIntervalNanos());
+        return new RumorSettings(periodNanos, get(FANOUT).intValue(), get(GOSSIP_MODE), false);
+    }
+
+    /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */
+    ProtocolSettings protocolsFor(long environmentHeapBytes) {
+        ProtocolSettings settings = ProtocolSettings.DEFAULT.forHeap(find(HEAP_BYTES).orElse(environmentHeapBytes));
+        settings = find(TOPIC_BUFFER_BYTES).map(settings::withTopicBufferBytes).orElse(settings);
+        return find(STATE_BYTES_PER_SECOND).map(settings::withStateBytesPerSecond).orElse(settings);
+    }
+
+    Optional<RecorderSettings> recording() {
+        return find(RECORD)
+                .map(RecorderSettings::in)
+                .map(settings -> find(RECORD_MAX_BYTES).map(settings::withMaxBytes).orElse(settings));
+    }
+
+    /** @throws InvalidSettingException if settings do not go together */
+    void checkCombinations() {
+        if (get(PARTIAL_VIEW) && find(DATA_DIRECTORY).isPresent())
+            throw new InvalidSettingException(PARTIAL_VIEW, " cannot be combined with ", DATA_DIRECTORY);
+        if (find(RECORD_MAX_BYTES).isPresent() && find(RECORD).isEmpty())
+            throw new InvalidSettingException(RECORD_MAX_BYTES, " needs ", RECORD, ", which is not set");
+        if (tls != null) return;
+        if (get(ENCRYPTION_MODE) != EncryptionMode.REQUIRE && keys() == null)
+            throw new InvalidSettingException(ENCRYPTION_MODE, " needs TLS or ", ENCRYPTION_KEY, ", which is not set");
+        for (Setting<?> rule : List.of(TLS_ALLOW, TLS_DENY, TLS_DENY_FILE, TLS_MEMBER_NAME))
+            if (!find(rule).equals(Optional.ofNullable(rule.defaultValue())))
+                throw new InvalidSettingException(rule, " needs a certificate for TLS, which is not set");
     }
 }

@@ -1,6 +1,19 @@
 package dev.grapevine.node;
 
+import static dev.grapevine.settings.SettingTable.ADVERTISE;
+import static dev.grapevine.settings.SettingTable.ALLOW_PLAINTEXT;
+import static dev.grapevine.settings.SettingTable.BIND;
+import static dev.grapevine.settings.SettingTable.CLUSTER;
+import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
+import static dev.grapevine.settings.SettingTable.DISABLE_INSPECTION;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_MODE;
+import static dev.grapevine.settings.SettingTable.FSYNC_INTERVAL;
+import static dev.grapevine.settings.SettingTable.SEEDS;
+import static dev.grapevine.settings.SettingTable.TAGS;
+
 import dev.grapevine.Grapevine;
+import dev.grapevine.TlsOptions;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -9,34 +22,35 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.LruInterner;
 import dev.grapevine.internal.Version;
+import dev.grapevine.membership.Tags;
 import dev.grapevine.node.health.HealthReasons;
 import dev.grapevine.node.health.MachineHealth;
 import dev.grapevine.node.keys.KeyringFile;
 import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.node.logging.EventLogger;
 import dev.grapevine.node.members.MemberInterner;
-import dev.grapevine.node.seeds.SeedParser;
 import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.node.tls.MemberTls;
 import dev.grapevine.recorder.Recorder;
-import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.runtime.AdvertisedAddresses;
 import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.settings.InvalidSettingException;
+import dev.grapevine.settings.SeedParser;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.engine.TransportSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator.SplittableGenerator;
@@ -58,14 +72,17 @@ final class NodeLauncher {
 
     private final NodeConfig config;
     private final @Nullable MemberTls tls;
+    private final @Nullable String advertise;
     private final TransportSettings transport;
 
     NodeLauncher(NodeConfig config) {
         this.config = config;
-        tls = config.tls == null
-                ? null
-                : new MemberTls(config.name, config.tls, config.transport.encryption() != EncryptionMode.ACCEPT);
-        transport = config.transport.withTls(tls == null ? null : tls.initialAdmission());
+        config.checkCombinations();
+        advertise = config.find(ADVERTISE).orElse(null);
+        tls = config.tlsWithRules() instanceof TlsOptions options
+                ? new MemberTls(config.name, options, config.get(ENCRYPTION_MODE) != EncryptionMode.ACCEPT)
+                : null;
+        transport = config.transport(tls == null ? null : tls.initialAdmission());
     }
 
     /** @param setup called with the node before any event is delivered; null for none */
@@ -74,17 +91,16 @@ final class NodeLauncher {
     }
 
     private <T> T withBinding(Function<Binding, T> starter) {
-        try (Binding binding = Environment.current().bind(config.name, config.bind, config.transport.mode())) {
+        try (Binding binding = Environment.current().bind(config.name, config.bind(), transport.mode())) {
             if (binding.isSimulated() && config.executor != null)
                 throw new IllegalArgumentException(
                         "executor cannot be set in a simulation, which runs listeners in virtual time");
             if (binding.isSimulated() && tls != null)
                 throw new IllegalArgumentException(
                         "tls cannot be set in a simulation, since a handshake is not deterministic");
-            for (String seed : config.seeds)
-                if (config.bind.port() == 0 && !binding.isSimulated() && !SeedParser.hasPort(seed))
-                    throw new IllegalArgumentException(
-                            "seed \"" + seed + "\" needs a port (HOST:PORT), since this node binds an ephemeral port");
+            for (String seed : config.seeds())
+                if (config.bind().port() == 0 && !binding.isSimulated() && !SeedParser.hasPort(seed))
+                    throw new InvalidSettingException(SEEDS, ": seed \"" + seed + "\" needs a port (HOST:PORT), since ", BIND, " has an ephemeral port");
             return starter.apply(binding);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -112,37 +128,24 @@ final class NodeLauncher {
     private NodeSettings settings(Binding binding, @Nullable AdvertisedAddresses lookup, @Nullable NodeStore store) {
         Address advertised = lookup == null ? fixedAddress(binding.address()) : lookup.initial();
         boolean isLocal = advertised.isLoopback() && (lookup == null || lookup.unresolvedName() == null);
-        if (config.keys == null
+        if (config.keys() == null
                 && transport.acceptsPlaintext(false)
-                && !config.allowPlaintext
+                && !config.get(ALLOW_PLAINTEXT)
                 && !binding.isSimulated()
                 && !(binding.address().isLoopback() && isLocal)) {
-            throw new IllegalArgumentException("encryptionKey is not set: a node on "
-                    + (lookup == null || config.advertised == null ? advertised : config.advertised)
-                    + " needs one, or allowPlaintext to run unencrypted");
+            throw new InvalidSettingException(ENCRYPTION_KEY, " is not set: a node on " + (lookup == null || advertise == null ? advertised : advertise)
+                    + " needs one, or ", ALLOW_PLAINTEXT, " to run unencrypted");
         }
-        if (config.keys == null && tls == null && config.transport.encryption() != EncryptionMode.REQUIRE)
-            throw new IllegalArgumentException("encryptionMode needs an encryptionKey, which is not set");
-        MembershipSettings membership = MembershipSettings.of(config.profile);
-        if (config.probeInterval != null) membership = membership.probeInterval(config.probeInterval);
-        if (config.suspicionTimeout != null) membership = membership.suspicionTimeout(config.suspicionTimeout);
-        if (config.phiThreshold > 0) membership = membership.phiAccrual(config.phiThreshold);
-        if (config.reapFailedAfter != null) membership = membership.reapFailedAfter(config.reapFailedAfter);
-        if (config.partialView) membership = membership.withPartialView();
-        if (config.partialView && config.dataDirectory != null)
-            throw new IllegalArgumentException("partialView cannot be combined with dataDirectory");
-        long periodNanos =
-                config.gossipInterval == null ? membership.gossipIntervalNanos() : config.gossipInterval.toNanos();
         return binding.adjusted(new NodeSettings(
-                config.cluster,
+                config.get(CLUSTER),
                 config.name,
                 store == null ? binding.epochMillis() : store.nextGeneration(binding.epochMillis()),
                 advertised,
-                config.tags,
-                config.keyringFile() instanceof KeyringFile file ? file.load() : config.keys,
+                Tags.of(config.get(TAGS)),
+                config.keyringFile() instanceof KeyringFile file ? file.load() : config.keys(),
                 binding.entropy(),
-                membership,
-                new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),
+                config.membership(),
+                config.rumors(),
                 store == null ? List.of() : store.knownPeers(),
                 config.protocolsFor(binding.heapBytes()).withPersistState(store != null),
                 transport));
@@ -150,7 +153,7 @@ final class NodeLauncher {
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
         NodeStore store =
-                config.dataDirectory == null ? null : new NodeStore(config.dataDirectory, config.fsyncInterval);
+                config.find(DATA_DIRECTORY).map(directory -> new NodeStore(directory, config.get(FSYNC_INTERVAL))).orElse(null);
         Recorder recorder = null;
         Driver driver = null;
         try {
@@ -164,8 +167,8 @@ final class NodeLauncher {
             MachineHealth health = new MachineHealth(machine, () -> lookup == null ? null : lookup.unresolvedName());
             EventRouter router =
                     new EventRouter(machine, listeners, health, store == null ? null : store::onEvent, logger);
-            if (config.recording != null)
-                recorder = Recorder.open(config.recording, NodeMachine.KIND, config.name, randomSeed, settings);
+            if (config.recording().isPresent())
+                recorder = Recorder.open(config.recording().get(), NodeMachine.KIND, config.name, randomSeed, settings);
             Machine hosted = recorder == null ? machine : recorder.wrap(machine);
             if (store != null && binding.isSimulated()) store.makeDeterministic();
             if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store);
@@ -174,11 +177,11 @@ final class NodeLauncher {
             if (logger != null && unresolved != null) logger.info(HealthReasons.unresolved(unresolved));
             driver = binding.run(hosted, driverSettings(), router);
             if (tls != null) tls.watch(driver);
-            if (config.inspectable) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
+            if (!config.get(DISABLE_INSPECTION)) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
             if (store != null) store.onError(driver::reportDiskError);
             LocalNode node = new LocalNode(config, binding, machine, driver, router, listeners, store, recorder, tls);
             if (lookup != null) lookup.watch(driver.closed(), driver::isSuspended, driver::post);
-            else if (config.advertised == null && binding.addresses().size() > 1)
+            else if (advertise == null && binding.addresses().size() > 1)
                 driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));
             node.start(config, logger, setup);
             return node;
@@ -208,24 +211,16 @@ final class NodeLauncher {
 
     /** Returns null if the settings name the advertised address outright. */
     private @Nullable AdvertisedAddresses lookUpAddresses(Binding binding) {
-        boolean isFixed = config.advertised == null
+        boolean isFixed = advertise == null
                 ? !binding.address().isWildcard()
-                : Address.parse(config.advertised, 0) != null;
+                : Address.parse(advertise, 0) != null;
         if (isFixed) return null;
         if (binding.isSimulated())
-            throw new IllegalArgumentException("advertise must be an IP address in a simulation: " + config.advertised);
-        return AdvertisedAddresses.find(binding.address(), config.advertised, config.seeds);
+            throw new IllegalArgumentException("advertise must be an IP address in a simulation: " + advertise);
+        return AdvertisedAddresses.find(binding.address(), advertise, config.seeds());
     }
 
     private Address fixedAddress(Address bound) {
-        return config.advertised == null ? bound : parseBindAddress(config.advertised, bound.port());
-    }
-
-    static Address parseBindAddress(String text, int port) {
-        Address address = Address.parse(text, port);
-        if (address == null)
-            throw new IllegalArgumentException(
-                    "invalid bind address \"" + text + "\": expected IP or IP:PORT, such as 10.0.0.5:7946");
-        return address;
+        return advertise == null ? bound : Objects.requireNonNull(Address.parse(advertise, bound.port()));
     }
 }

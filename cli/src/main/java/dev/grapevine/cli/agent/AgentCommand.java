@@ -2,6 +2,7 @@ package dev.grapevine.cli.agent;
 
 import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.JoinSetting;
+import dev.grapevine.agent.NodeOptions;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.CertificateOptions;
@@ -10,6 +11,9 @@ import dev.grapevine.cli.output.Logging;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.runtime.Signals;
+import dev.grapevine.settings.Setting;
+import dev.grapevine.settings.Setting.Type;
+import dev.grapevine.settings.SettingTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -23,15 +27,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code grapevine agent}: runs the daemon until the process is terminated. SIGHUP reloads its settings. */
 @Command(
         name = "agent",
         description = "Run this host's agent: service discovery and health checks, with Consul's HTTP API and DNS.",
         mixinStandardHelpOptions = true,
-        modelTransformer = Output.WithoutReport.class,
+        modelTransformer = AgentCommand.WithNodeOptions.class,
         footer = {
             "  # Standalone, to try it out",
             "  grapevine agent",
@@ -42,14 +50,40 @@ import picocli.CommandLine.Option;
             "  dig @127.0.0.1 -p 8600 web.service.grapevine SRV"
         })
 public final class AgentCommand implements Callable<Integer> {
+    /** Adds an option for each of the node's settings that is a single value, and no secret. */
+    static final class WithNodeOptions implements IModelTransformer {
+        static final List<Setting<?>> SETTINGS = NodeOptions.ALL.stream()
+                .filter(setting -> setting.type() != Type.LIST && setting.type() != Type.MAP)
+                .filter(setting -> !setting.equals(SettingTable.ENCRYPTION_KEY) && !setting.name().contains("."))
+                .toList();
+
+        @Override
+        public CommandSpec transform(CommandSpec command) {
+            for (Setting<?> setting : SETTINGS) if (command.findOption(setting.name()) == null) command.addOption(option(setting));
+            return new Output.WithoutReport().transform(command);
+        }
+
+        private static OptionSpec option(Setting<?> setting) {
+            String name = "--" + setting.name();
+            String choices = setting.choices().stream().map(Setting::format).collect(Collectors.joining("|"));
+            String summary = setting.meaning().replaceFirst("(?<=\\.) [A-Z].*", "").replace("`", "");
+            String byDefault = Setting.format(NodeOptions.defaultOf(setting));
+            return OptionSpec.builder(setting.equals(SettingTable.DATA_DIRECTORY) ? new String[] {name, "--data-dir"} : new String[] {name})
+                    .type(setting.type() == Type.FLAG ? Boolean.class : String.class)
+                    .paramLabel(choices.isEmpty() ? setting.type().name() : choices)
+                    .description(summary + (byDefault.isEmpty() || setting.type() == Type.FLAG ? "" : " Default: " + byDefault + "."))
+                    .build();
+        }
+    }
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
     @Mixin
     private Output output = new Output();
 
     @Option(names = "--name", paramLabel = "NAME", description = "Unique in the cluster (default: the host name).")
     private @Nullable String name;
-
-    @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: default).")
-    private @Nullable String cluster;
 
     @Option(
             names = "--key-file",
@@ -57,38 +91,6 @@ public final class AgentCommand implements Callable<Integer> {
             description =
                     "A file with the cluster's key; keys on further lines only decrypt (default: the variable GRAPEVINE_KEY).")
     private @Nullable Path keyFile;
-
-    @Option(
-            names = "--bind",
-            paramLabel = "ADDRESS[:PORT]",
-            description = "The gossip address, UDP and TCP (default: 127.0.0.1:7946).")
-    private @Nullable String bind;
-
-    @Option(
-            names = "--advertise",
-            paramLabel = "ADDRESS[:PORT]",
-            description =
-                    "The address, interface or host name at which others reach this agent, if it differs from --bind.")
-    private @Nullable String advertise;
-
-    @Option(
-            names = "--transport",
-            paramLabel = "auto|tcp",
-            description = "With tcp, no UDP socket is opened for gossip (default: auto).")
-    private @Nullable String transport;
-
-    @Option(
-            names = "--max-packet-bytes",
-            paramLabel = "BYTES",
-            description = "The largest UDP payload that path MTU discovery tries (default: 1400).")
-    private @Nullable Integer maxPacketBytes;
-
-    @Option(
-            names = "--encryption-mode",
-            paramLabel = "MODE",
-            description =
-                    "accept, prefer or require (default): the stages of switching encryption or TLS on by rolling restarts.")
-    private @Nullable String encryptionMode;
 
     @Mixin
     private CertificateOptions certificates = new CertificateOptions();
@@ -110,18 +112,6 @@ public final class AgentCommand implements Callable<Integer> {
 
     @Option(names = "--config", paramLabel = "FILE", description = "A configuration file, in HOCON or JSON.")
     private @Nullable Path configFile;
-
-    @Option(
-            names = "--data-dir",
-            paramLabel = "DIR",
-            description = "Where services, checks and keys survive a restart.")
-    private @Nullable String dataDirectory;
-
-    @Option(
-            names = "--profile",
-            paramLabel = "NAME",
-            description = "The failure detector's timeouts: local, lan (default) or wan.")
-    private @Nullable String profile;
 
     @Option(names = "--log-level", paramLabel = "LEVEL", description = "error, warn, info (default) or debug.")
     private @Nullable String logLevel;
@@ -163,12 +153,8 @@ public final class AgentCommand implements Callable<Integer> {
     private Map<String, Object> overrides() throws IOException {
         Map<String, Object> overrides = new HashMap<>();
         if (name != null) overrides.put("name", name);
-        if (cluster != null) overrides.put("cluster", cluster);
-        if (bind != null) overrides.put("bind", bind);
-        if (advertise != null) overrides.put("advertise", advertise);
-        if (transport != null) overrides.put("transport", transport);
-        if (maxPacketBytes != null) overrides.put("max-packet-bytes", maxPacketBytes);
-        if (encryptionMode != null) overrides.put("encryption-mode", encryptionMode);
+        for (Setting<?> setting : WithNodeOptions.SETTINGS)
+            if (spec.findOption(setting.name()).getValue() instanceof Object value) overrides.put(setting.name(), value);
         certificates.addTo(overrides);
         if (seeds != null)
             overrides.put(
@@ -178,8 +164,6 @@ public final class AgentCommand implements Callable<Integer> {
                             .toList());
         if (httpAddress != null) overrides.put("http.address", httpAddress);
         if (dnsAddress != null) overrides.put("dns.address", dnsAddress);
-        if (dataDirectory != null) overrides.put("data-directory", dataDirectory);
-        if (profile != null) overrides.put("profile", profile);
         if (logLevel != null) overrides.put("log.level", logLevel);
         if (logFormat != null) overrides.put("log.format", logFormat);
         if (configDirectories != null) overrides.put("config-dir", configDirectories);

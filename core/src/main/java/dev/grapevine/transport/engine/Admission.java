@@ -34,6 +34,13 @@ public record Admission(List<String> allow, List<String> deny, String nameRule) 
         return patterns.stream().map(Admission::canonicalName).toList();
     }
 
+    /** Returns a {@link #nameRule} if it names exactly one member. */
+    public static String checkedNameRule(String pattern) {
+        if (!pattern.contains(NAME) || pattern.contains("*{") || pattern.contains("}*"))
+            throw new IllegalArgumentException("the member name rule needs {name}, with no * next to it: " + pattern);
+        return pattern;
+    }
+
     /** Writes an IPv6 address as in RFC 5952, and leaves other subject alternative names as they are. */
     public static String canonicalName(String name) {
         Address address = name.contains(":") ? Address.parse("[" + name + "]", 1) : null;

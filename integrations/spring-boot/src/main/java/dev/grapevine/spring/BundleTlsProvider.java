@@ -3,7 +3,6 @@ package dev.grapevine.spring;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.TlsProvider;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,20 +26,14 @@ final class BundleTlsProvider implements TlsProvider {
         bundles.addBundleUpdateHandler(name, updated -> latest = updated);
     }
 
-    /** Returns the options that the properties describe; null if none is set. */
+    /** Returns the options for the bundle that the properties name; null if they name none. */
     static @Nullable TlsOptions options(ApplicationContext application) {
-        TlsProperties properties = application.getBean(TlsProperties.class);
-        if (properties.equals(new TlsProperties(null, List.of(), List.of(), null, null))) return null;
+        String bundle = application.getBean(TlsProperties.class).bundle();
+        if (bundle == null) return null;
         try {
-            if (properties.bundle() == null) throw new IllegalArgumentException("needs grapevine.tls.bundle");
-            TlsOptions options = TlsOptions.of(
-                            new BundleTlsProvider(application.getBean(SslBundles.class), properties.bundle()))
-                    .allow(properties.allow().toArray(String[]::new))
-                    .deny(properties.deny().toArray(String[]::new));
-            if (properties.denyFile() != null) options = options.denyFile(properties.denyFile());
-            return properties.memberName() == null ? options : options.memberName(properties.memberName());
+            return TlsOptions.of(new BundleTlsProvider(application.getBean(SslBundles.class), bundle));
         } catch (RuntimeException e) {
-            throw new InvalidPropertyException("grapevine.tls", e);
+            throw new InvalidPropertyException("grapevine.tls.bundle", e);
         }
     }
 

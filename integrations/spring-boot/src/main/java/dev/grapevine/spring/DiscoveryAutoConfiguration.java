@@ -1,6 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.settings.SettingTable;
 import java.util.Map;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -39,7 +40,7 @@ class DiscoveryAutoConfiguration {
     @Bean
     GrapevineCustomizer grapevineClusterNameCheck(GrapevineProperties properties, Environment environment) {
         return builder -> {
-            if (properties.cluster() == null && !TestIsolation.applies(properties, environment))
+            if (new NodeProperties(environment).find(SettingTable.CLUSTER).isEmpty() && !TestIsolation.applies(properties, environment))
                 throw new InvalidPropertyException(
                         "grapevine.cluster",
                         "set it to the same name in all services that should find each other; by default each application"

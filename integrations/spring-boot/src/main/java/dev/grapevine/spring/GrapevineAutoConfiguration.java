@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
+import dev.grapevine.settings.SettingTable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -81,7 +82,8 @@ class GrapevineAutoConfiguration {
                 new LocalService(properties.service(), registration, context.getEnvironment()),
                 registration,
                 new ActuatorHealth(context, registration.healthCheckTimeout()));
-        registrar.removeRestored(service -> properties.dataDirectory() != null || StatusCheck.isAutomatic(service));
+        boolean hasDirectory = new NodeProperties(context.getEnvironment()).find(SettingTable.DATA_DIRECTORY).isPresent();
+        registrar.removeRestored(service -> hasDirectory || StatusCheck.isAutomatic(service));
         return registrar;
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.settings.InvalidSettingException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
@@ -13,6 +14,10 @@ final class InvalidPropertyException extends IllegalArgumentException {
 
     InvalidPropertyException(String property, RuntimeException cause) {
         super(property + ": " + cause.getMessage(), cause);
+    }
+
+    InvalidPropertyException(InvalidSettingException cause) {
+        super(cause.describe(NodeProperties::nameOf), cause);
     }
 
     /** Prints the message instead of a stack trace when the application fails to start. */

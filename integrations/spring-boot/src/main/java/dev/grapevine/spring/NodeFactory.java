@@ -1,20 +1,30 @@
 package dev.grapevine.spring;
 
+import static dev.grapevine.settings.SettingTable.ADVERTISE;
+import static dev.grapevine.settings.SettingTable.ALLOW_PLAINTEXT;
+import static dev.grapevine.settings.SettingTable.BIND;
+import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
+import static dev.grapevine.settings.SettingTable.ENCRYPTION_MODE;
+import static dev.grapevine.settings.SettingTable.RECORD;
+import static dev.grapevine.settings.SettingTable.RECORD_MAX_BYTES;
+import static dev.grapevine.settings.SettingTable.SEEDS;
+import static dev.grapevine.settings.SettingTable.TLS_ALLOW;
+import static dev.grapevine.settings.SettingTable.TLS_DENY;
+import static dev.grapevine.settings.SettingTable.TLS_DENY_FILE;
+import static dev.grapevine.settings.SettingTable.TLS_MEMBER_NAME;
+
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.runtime.ExtensionHost;
-import java.lang.reflect.RecordComponent;
-import java.nio.file.Path;
+import dev.grapevine.settings.InvalidSettingException;
+import dev.grapevine.settings.Setting;
+import dev.grapevine.settings.SettingTable;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeansException;
 import org.springframework.context.ApplicationContext;
@@ -22,42 +32,43 @@ import org.springframework.core.env.Environment;
 
 /** Starts a node from the properties, and names the property when a setting is rejected. */
 final class NodeFactory {
-
-    private static final Pattern WORD = Pattern.compile("\\p{Alpha}+");
+    /** The settings that lead to the cluster and the files of production, and so do not apply in tests. */
+    private static final Set<Setting<?>> PRODUCTION_ONLY = Set.of(
+            BIND, ADVERTISE, SEEDS, ENCRYPTION_KEY, ENCRYPTION_MODE, ALLOW_PLAINTEXT, TLS_ALLOW, TLS_DENY, TLS_DENY_FILE,
+            TLS_MEMBER_NAME, DATA_DIRECTORY, RECORD, RECORD_MAX_BYTES);
 
     private final GrapevineProperties properties;
     private final ApplicationContext context;
     private final Environment environment;
+    private final NodeProperties settings;
     private final NodeIdentity identity;
 
     NodeFactory(GrapevineProperties properties, ApplicationContext context) {
         this.properties = properties;
         this.context = context;
         this.environment = context.getEnvironment();
+        this.settings = new NodeProperties(environment);
         this.identity = new NodeIdentity(properties, environment);
     }
 
     Grapevine start(TestIsolation test) {
         JdkTimer.startDetached();
         boolean isIsolated = TestIsolation.applies(properties, environment);
-        Grapevine.Builder builder = newBuilder();
-        if (!isIsolated) {
-            setAddresses(builder);
-            setEncryption(builder);
-            setDirectories(builder);
-        } else if (properties.dataDirectory() != null) builder.dataDirectory(test.directory());
-        setMembership(builder);
-        setTransport(builder);
-        setStorage(builder);
-        setResources(builder);
-        context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
         try {
+            Grapevine.Builder builder = newBuilder().cluster(environment.getProperty("spring.application.name", "default"));
+            for (Setting<?> setting : SettingTable.ALL)
+                if (!isIsolated || !PRODUCTION_ONLY.contains(setting))
+                    settings.find(setting).ifPresent(value -> setting.applyTo(builder, value));
+            builder.tags(identity.tags());
+            if (!isIsolated) setBeans(builder);
+            else if (settings.find(DATA_DIRECTORY).isPresent()) builder.dataDirectory(test.directory());
+            set("executor", properties.executor(), bean -> builder.executor(context.getBean(bean, Executor.class)));
+            context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
             return withQuotas(builder.start(node -> {
                 if (isIsolated) ExtensionHost.of(node).expectNoPeers();
             }));
-        } catch (IllegalArgumentException e) {
-            String mentioned = propertiesIn(String.valueOf(e.getMessage()));
-            throw mentioned.isEmpty() ? e : new InvalidPropertyException(mentioned, e);
+        } catch (InvalidSettingException e) {
+            throw new InvalidPropertyException(e);
         }
     }
 
@@ -69,73 +80,14 @@ final class NodeFactory {
         }
     }
 
-    private void setAddresses(Grapevine.Builder builder) {
-
-        set("bind", properties.bind(), builder::bind);
-        set("advertise", properties.advertise(), builder::advertise);
-        set("seeds", properties.seeds().toArray(String[]::new), builder::seeds);
+    private void setBeans(Grapevine.Builder builder) {
+        set("tls", BundleTlsProvider.options(context), builder::tls);
         List<SeedProvider> providers = new ArrayList<>(new SeedProviderFactory(context).create());
         context.getBeanProvider(SeedProvider.class).orderedStream().forEach(providers::add);
         providers.forEach(builder::seedProvider);
         new ArbiterFactory(context)
-                .create(providers.size() + properties.seeds().size())
+                .create(providers.size() + settings.find(SEEDS).orElse(List.of()).size())
                 .ifPresent(builder::arbiter);
-    }
-
-    private void setMembership(Grapevine.Builder builder) {
-        String application = environment.getProperty("spring.application.name", "default");
-        set("cluster", Objects.requireNonNullElse(properties.cluster(), application), builder::cluster);
-        set("tags", identity.tags(), builder::tags);
-        set("profile", properties.profile(), builder::profile);
-        set("probe-interval", properties.probeInterval(), builder::probeInterval);
-        set("suspicion-timeout", properties.suspicionTimeout(), builder::suspicionTimeout);
-        set("phi-accrual", properties.phiAccrual(), builder::phiAccrual);
-        set("reap-failed-after", properties.reapFailedAfter(), builder::reapFailedAfter);
-        set("cold-start-timeout", properties.coldStartTimeout(), builder::coldStartTimeout);
-        set("gossip-mode", properties.gossipMode(), builder::gossipMode);
-        set("fanout", properties.fanout(), builder::fanout);
-        set("gossip-interval", properties.gossipInterval(), builder::gossipInterval);
-        if (properties.partialView()) builder.partialView();
-    }
-
-    private void setTransport(Grapevine.Builder builder) {
-        set("transport", properties.transport(), builder::transport);
-        set("max-packet-bytes", properties.maxPacketBytes(), builder::maxPacketBytes);
-
-        if (properties.disableInspection()) builder.disableInspection();
-        if (properties.allowManagementWrites()) builder.allowManagementWrites();
-    }
-
-    private void setEncryption(Grapevine.Builder builder) {
-        set("encryption-key", properties.encryptionKey(), builder::encryptionKey);
-        set("tls", BundleTlsProvider.options(context), builder::tls);
-        set("encryption-mode", properties.encryptionMode(), builder::encryptionMode);
-        if (properties.allowPlaintext()) builder.allowPlaintext();
-    }
-
-    private void setStorage(Grapevine.Builder builder) {
-        set("fsync-interval", properties.fsyncInterval(), builder::fsyncInterval);
-        set("drain-timeout", properties.drainTimeout(), builder::drainTimeout);
-    }
-
-    private void setDirectories(Grapevine.Builder builder) {
-        set("data-directory", properties.dataDirectory(), builder::dataDirectory);
-        Path recording = properties.record();
-        set("record", recording, builder::record);
-        set("record-max-bytes", properties.recordMaxBytes(), size -> {
-            if (recording == null) throw new IllegalArgumentException("needs grapevine.record");
-            builder.record(recording, size.toBytes());
-        });
-    }
-
-    private void setResources(Grapevine.Builder builder) {
-        set("heap-bytes", properties.heapBytes(), size -> builder.heapBytes(size.toBytes()));
-        set("topic-buffer-bytes", properties.topicBufferBytes(), size -> builder.topicBufferBytes(size.toBytes()));
-        set(
-                "state-bytes-per-second",
-                properties.stateBytesPerSecond(),
-                size -> builder.stateBytesPerSecond(size.toBytes()));
-        set("executor", properties.executor(), bean -> builder.executor(context.getBean(bean, Executor.class)));
     }
 
     private Grapevine withQuotas(Grapevine node) {
@@ -159,17 +111,5 @@ final class NodeFactory {
         } catch (IllegalArgumentException | BeansException e) {
             throw new InvalidPropertyException("grapevine." + property, e);
         }
-    }
-
-    /** Some settings are checked only together, at the start. Those errors use the builder's names. */
-    private static String propertiesIn(String message) {
-        Set<String> words =
-                WORD.matcher(message).results().map(word -> word.group()).collect(Collectors.toSet());
-        return Arrays.stream(GrapevineProperties.class.getRecordComponents())
-                .map(RecordComponent::getName)
-                .filter(setting -> words.contains(setting) || words.contains(setting.replaceFirst("s$", "")))
-                .map(setting ->
-                        "grapevine." + setting.replaceAll("\\p{Upper}", "-$0").toLowerCase(Locale.ROOT))
-                .collect(Collectors.joining(", "));
     }
 }

@@ -1,5 +1,10 @@
 package dev.grapevine.spring;
 
+import static dev.grapevine.settings.SettingTable.ADVERTISE;
+import static dev.grapevine.settings.SettingTable.BIND;
+import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
+import static dev.grapevine.settings.SettingTable.TAGS;
+
 import dev.grapevine.runtime.HostName;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -18,10 +23,12 @@ final class NodeIdentity {
     private static final int MAX_PREFIX_CHARS = 100; // a name has at most 128 bytes, and that of a pod up to 253
 
     private final GrapevineProperties properties;
+    private final NodeProperties settings;
     private final Environment environment;
 
     NodeIdentity(GrapevineProperties properties, Environment environment) {
         this.properties = properties;
+        this.settings = new NodeProperties(environment);
         this.environment = environment;
     }
 
@@ -30,10 +37,10 @@ final class NodeIdentity {
         if (properties.name() != null) return properties.name();
         String application = environment.getProperty("spring.application.name", "application");
         String host = HostName.find().orElse("host");
-        if (properties.dataDirectory() != null) return application + "-" + host; // a volume outlives its address
+        if (settings.find(DATA_DIRECTORY).isPresent()) return application + "-" + host; // a volume outlives its address
         String prefix = application + "-" + variable("POD_NAME").orElse(host);
         String place =
-                String.join(" ", prefix, properties.bind(), String.valueOf(properties.advertise()), ownAddress());
+                String.join(" ", prefix, bind(), settings.find(ADVERTISE).orElse("null"), ownAddress());
         UUID suffix =
                 hasFixedPort() ? UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8)) : UUID.randomUUID();
         return prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX_CHARS)) + "-"
@@ -41,7 +48,7 @@ final class NodeIdentity {
     }
 
     Map<String, String> tags() {
-        Map<String, String> tags = new LinkedHashMap<>(properties.tags());
+        Map<String, String> tags = new LinkedHashMap<>(settings.find(TAGS).orElse(Map.of()));
         variable("NODE_NAME").ifPresent(host -> tags.putIfAbsent("host", host));
         variable("spring.cloud.loadbalancer.zone")
                 .or(() -> variable("NODE_ZONE"))
@@ -54,8 +61,12 @@ final class NodeIdentity {
         return Optional.ofNullable(environment.getProperty(name)).filter(StringUtils::hasText);
     }
 
+    private String bind() {
+        return settings.find(BIND).or(BIND::defaultText).orElseThrow();
+    }
+
     private boolean hasFixedPort() {
-        return !properties.bind().strip().endsWith(":0") && !TestIsolation.applies(properties, environment);
+        return !bind().strip().endsWith(":0") && !TestIsolation.applies(properties, environment);
     }
 
     /** Sets hosts of one name apart. Only the first interface counts, since later ones come and go with containers. */

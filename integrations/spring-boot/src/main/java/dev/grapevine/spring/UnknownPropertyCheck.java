@@ -1,5 +1,7 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.settings.Setting;
+import dev.grapevine.settings.SettingTable;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -66,6 +68,8 @@ final class UnknownPropertyCheck {
         for (Class<?> type : TYPES)
             Binder.get(environment)
                     .bind(type.getAnnotation(ConfigurationProperties.class).value(), Bindable.of(type), collector);
+        for (Setting<?> setting : SettingTable.ALL)
+            Binder.get(environment).bind(NodeProperties.nameOf(setting), NodeProperties.typeOf(setting), collector);
         return known;
     }
 }

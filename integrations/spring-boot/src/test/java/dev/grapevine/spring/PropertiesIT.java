@@ -72,6 +72,8 @@ class PropertiesIT {
         "reap-failed-after=0",
         "cold-start-timeout=0",
         "fanout=99",
+        "tls.allow=CN=a",
+        "tls.deny-file=no-bundle",
         "gossip-interval=0",
         "max-packet-bytes=1",
         "encryption-key=secret",
@@ -105,7 +107,7 @@ class PropertiesIT {
         application
                 .withPropertyValues("grapevine.partial-view=true", "grapevine.data-directory=" + folder)
                 .run(context -> assertThat(context.getStartupFailure())
-                        .hasMessageContaining("grapevine.data-directory, grapevine.partial-view"));
+                        .hasMessageContaining("grapevine.partial-view cannot be combined with grapevine.data-directory"));
     }
 
     @Test

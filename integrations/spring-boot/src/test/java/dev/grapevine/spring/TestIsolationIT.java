@@ -60,6 +60,6 @@ class TestIsolationIT {
         assertThatThrownBy(() -> new SpringApplicationBuilder(Shop.class)
                         .web(WebApplicationType.NONE)
                         .run("--spring.main.banner-mode=off", "--grapevine.bind=0.0.0.0:0"))
-                .hasStackTraceContaining("encryptionKey is not set");
+                .hasStackTraceContaining("grapevine.encryption-key is not set");
     }
 }

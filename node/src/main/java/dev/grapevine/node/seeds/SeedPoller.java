@@ -9,6 +9,7 @@ import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.metrics.LocalMeters;
 import dev.grapevine.node.tasks.BlockingCalls;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.settings.SeedParser;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.grapevine.node.seeds;
+package dev.grapevine.settings;
 
 import dev.grapevine.core.Address;
 import java.util.ArrayList;

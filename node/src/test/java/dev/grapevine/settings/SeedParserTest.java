@@ -1,4 +1,4 @@
-package dev.grapevine.node.seeds;
+package dev.grapevine.settings;
 
 import static dev.grapevine.Clusters.local;
 import static dev.grapevine.Clusters.seed;
@@ -34,7 +34,7 @@ class SeedParserTest {
     void aMalformedSeedIsRejectedWithTheReason(String seed, String reason) {
         assertThatThrownBy(() -> Grapevine.builder("a").seeds("127.0.0.1:7946", seed))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith("invalid seed \"")
+                .hasMessageStartingWith("seeds: invalid seed \"")
                 .hasMessageContaining(reason);
     }
 
