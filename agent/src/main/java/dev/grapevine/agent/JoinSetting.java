@@ -62,10 +62,7 @@ public final class JoinSetting {
             // Only the provider's name: the entry of a cloud provider may hold a secret.
             String provider =
                     entry.replaceFirst("(?s).*?(provider=\\S*).*|.*", " $1").stripTrailing();
-            throw new IllegalArgumentException(
-                    "join" + provider + ": "
-                            + e.getMessage(),
-                    e);
+            throw new IllegalArgumentException("join" + provider + ": " + e.getMessage(), e);
         }
     }
 
@@ -129,7 +126,8 @@ public final class JoinSetting {
         });
         return () -> {
             if (!options.containsKey("api_server") && System.getenv("KUBERNETES_SERVICE_HOST") == null)
-                throw new IllegalArgumentException("not in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set): set api_server");
+                throw new IllegalArgumentException(
+                        "not in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set): set api_server");
             return builder.build();
         };
     }

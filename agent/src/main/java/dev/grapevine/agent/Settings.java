@@ -153,9 +153,7 @@ public final class Settings {
             String value = environment.get(variable);
             if (value == null || !hasVariable(name)) continue;
             Object parsed =
-                    defaults.getValue(name).valueType() == ConfigValueType.LIST
-                            ? List.of(value.split(","))
-                            : value;
+                    defaults.getValue(name).valueType() == ConfigValueType.LIST ? List.of(value.split(",")) : value;
             if (name.equals("join")) parsed = JoinSetting.split(value);
             config = config.withValue(name, ConfigValueFactory.fromAnyRef(parsed, "variable " + variable));
         }
@@ -272,8 +270,9 @@ public final class Settings {
         if (directory != null && Files.exists(directory) && !Files.isDirectory(directory))
             throw new IllegalArgumentException("data-directory = " + directory + " is not a directory");
         if (directory != null && Files.exists(directory.resolve("services.jsonl")))
-            throw new IllegalArgumentException("data-directory = " + directory
-                    + " has the format of Grapevine 0.2.0 and was left unchanged, so run that version or use an empty directory");
+            throw new IllegalArgumentException(
+                    "data-directory = " + directory
+                            + " has the format of Grapevine 0.2.0 and was left unchanged, so run that version or use an empty directory");
     }
 
     @Nullable

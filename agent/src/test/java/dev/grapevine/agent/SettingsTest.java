@@ -8,7 +8,6 @@ import dev.grapevine.core.GossipMode;
 import dev.grapevine.settings.Setting;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,14 +45,22 @@ class SettingsTest {
 
         assertThat(received)
                 .containsAllEntriesOf(Map.of(
-                        "fanout", 3L,
-                        "gossip-mode", GossipMode.PUSH,
-                        "gossip-interval", Duration.ofMillis(50),
-                        "phi-accrual", 8.5,
-                        "heap-bytes", 256L << 20,
-                        "disable-inspection", true,
-                        "tls.deny", List.of("a", "b"),
-                        "seeds", List.of("a:1", "b:2")))
+                        "fanout",
+                        3L,
+                        "gossip-mode",
+                        GossipMode.PUSH,
+                        "gossip-interval",
+                        Duration.ofMillis(50),
+                        "phi-accrual",
+                        8.5,
+                        "heap-bytes",
+                        256L << 20,
+                        "disable-inspection",
+                        true,
+                        "tls.deny",
+                        List.of("a", "b"),
+                        "seeds",
+                        List.of("a:1", "b:2")))
                 .containsEntry("reap-failed-after", Duration.ofDays(3))
                 .doesNotContainKey("probe-interval");
     }

@@ -145,7 +145,8 @@ public final class Main {
         Command root = Main.class.getAnnotation(Command.class);
         for (Class<?> command : root.subcommands())
             if (args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0]))
-                return configure(new CommandLine(CommandSpec.create().name(root.name())).addSubcommand(command));
+                return configure(new CommandLine(CommandSpec.create().name(root.name()))
+                        .addSubcommand(new CommandLine(command))); // only this applies its model transformer
         return program();
     }
 

@@ -137,7 +137,7 @@ class ModelCheckTest {
             }
             levelSize = nextLevelSize;
         }
-assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
+        assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
     }
 
     @Test
@@ -174,13 +174,15 @@ assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
                 if (other == node) continue;
                 for (boolean complete : new boolean[] {true, false}) {
                     World sent = from.copy(
-                            " n" + node + (complete ? " sends everything to n" : " sends one update to n") + other, other);
+                            " n" + node + (complete ? " sends everything to n" : " sends one update to n") + other,
+                            other);
                     send(sent.stores[node], sent.stores[other], complete);
                     successors.add(sent);
                 }
                 List<Delta> deltas = pack(from.stores[node], from.stores[other], 48, 1 << 20);
                 if (deltas.size() > 1) {
-                    World last = from.copy(" n" + node + " sends to n" + other + " and only the last message arrives", other);
+                    World last = from.copy(
+                            " n" + node + " sends to n" + other + " and only the last message arrives", other);
                     apply(deltas.subList(deltas.size() - 1, deltas.size()), last.stores[other]);
                     successors.add(last);
                 }

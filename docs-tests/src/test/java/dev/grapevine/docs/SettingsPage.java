@@ -32,15 +32,14 @@ import tools.jackson.databind.node.ObjectNode;
 /** Describes the settings of the builder, the Spring Boot starter and the agent from their declarations. */
 final class SettingsPage {
     private static final String STARTER = "integrations/spring-boot";
-    static final Path METADATA = Path.of(STARTER, "src/main/resources/META-INF/additional-spring-configuration-metadata.json");
+    static final Path METADATA =
+            Path.of(STARTER, "src/main/resources/META-INF/additional-spring-configuration-metadata.json");
     private static final Pattern AGENT_SETTING = Pattern.compile("([\\w.-]+) (?:= )?(.+?) +# (.+)");
 
     private SettingsPage() {}
 
     static Markdown render() throws IOException, ReflectiveOperationException {
-        Markdown page = new Markdown()
-                .block("# Settings")
-                .block("""
+        Markdown page = new Markdown().block("# Settings").block("""
                         A node has the same settings wherever it runs, and only their spelling differs:
 
                         | where | example |
@@ -68,8 +67,11 @@ final class SettingsPage {
             if (!NodeOptions.ALL.contains(setting)) note = " The agent does not have it.";
             else if (!NodeOptions.nameOf(setting).equals(setting.name()))
                 note = " The agent calls it " + code(NodeOptions.nameOf(setting)) + ".";
-            else if (setting.defaultText().filter(text -> !text.equals(NodeOptions.defaultOf(setting).toString())).isPresent())
-                note = " The agent's default is " + code(NodeOptions.defaultOf(setting).toString()) + ".";
+            else if (setting.defaultText()
+                    .filter(text -> !text.equals(NodeOptions.defaultOf(setting).toString()))
+                    .isPresent())
+                note = " The agent's default is "
+                        + code(NodeOptions.defaultOf(setting).toString()) + ".";
             page.row(code(setting.name()), Setting.format(setting.type()), setting.description() + note);
         }
     }
@@ -93,7 +95,8 @@ final class SettingsPage {
         ObjectNode metadata = JsonMapper.shared().createObjectNode();
         ArrayNode properties = metadata.putArray("properties").addAll(writtenByHand());
         for (Setting<?> setting : SettingTable.ALL) {
-            ObjectNode property = properties.addObject()
+            ObjectNode property = properties
+                    .addObject()
                     .put("name", "grapevine." + setting.name())
                     .put("type", SpringTypes.of(setting))
                     .put("sourceType", SettingTable.class.getName())
@@ -106,7 +109,10 @@ final class SettingsPage {
     }
 
     private static List<JsonNode> writtenByHand() throws IOException {
-        return JsonMapper.shared().readTree(Repository.read(METADATA)).get("properties").valueStream()
+        return JsonMapper.shared()
+                .readTree(Repository.read(METADATA))
+                .get("properties")
+                .valueStream()
                 .filter(property -> !property.has("sourceType"))
                 .toList();
     }
@@ -127,16 +133,16 @@ final class SettingsPage {
     }
 
     private static void spring(Markdown page) throws IOException, ClassNotFoundException {
-        page.block("## Spring Boot")
-                .block("""
+        page.block("## Spring Boot").block("""
                         The further properties of [the starter](../how-to/spring.md). With it, `grapevine.cluster` defaults to the application's
                         name, and must be set for discovery with Spring Cloud. The tags `host` and `zone` default to the variables `NODE_NAME`
                         and `NODE_ZONE`.
-                        """)
-                .table("property", "type", "default", "meaning");
+                        """).table("property", "type", "default", "meaning");
         for (Path file : Repository.FILES) {
             String name = file.getFileName().toString();
-            if (!file.startsWith(STARTER + "/src/main") || !name.endsWith("Properties.java") || name.equals("NodeProperties.java")) continue;
+            if (!file.startsWith(STARTER + "/src/main")
+                    || !name.endsWith("Properties.java")
+                    || name.equals("NodeProperties.java")) continue;
             Class<?> type = Class.forName("dev.grapevine.spring." + name.replace(".java", ""));
             properties(page, type.getAnnotation(ConfigurationProperties.class).value(), type);
         }

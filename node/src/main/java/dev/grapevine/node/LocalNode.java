@@ -234,7 +234,13 @@ final class LocalNode implements Grapevine {
                 config.keyringFile(),
                 config.get(ALLOW_MANAGEMENT_WRITES));
         InspectionHandler inspections = new InspectionHandler(
-                members, health, this::metrics, driver, management, machine.settings(), !config.get(DISABLE_INSPECTION));
+                members,
+                health,
+                this::metrics,
+                driver,
+                management,
+                machine.settings(),
+                !config.get(DISABLE_INSPECTION));
 
         // What the machine tells the features.
         router.reportOutcomesTo(operations);
@@ -263,7 +269,8 @@ final class LocalNode implements Grapevine {
         setup.accept(this);
         listeners.open(driver);
         discovery.start();
-        if (config.find(DATA_DIRECTORY).isPresent()) LocalServiceRegistry.scheduleRestartCleanup(this::services, driver);
+        if (config.find(DATA_DIRECTORY).isPresent())
+            LocalServiceRegistry.scheduleRestartCleanup(this::services, driver);
     }
 
     private Management management(String caller) {

@@ -128,14 +128,17 @@ public final class NodeBuilder implements Builder, Setting.Target {
     @Override
     public Builder seeds(String... seeds) {
         for (String seed : seeds) Objects.requireNonNull(seed, "seeds must not contain null");
-        return set(SEEDS, Stream.concat(config.get(SEEDS).stream(), Stream.of(seeds)).toList());
+        return set(
+                SEEDS,
+                Stream.concat(config.get(SEEDS).stream(), Stream.of(seeds)).toList());
     }
 
     @Override
     public Builder seedProvider(SeedProvider provider) {
         Objects.requireNonNull(provider, "seedProvider must not be null");
         if (!provider.pollInterval().isPositive())
-            throw new IllegalArgumentException("the pollInterval of a seedProvider must be positive: " + provider.pollInterval());
+            throw new IllegalArgumentException(
+                    "the pollInterval of a seedProvider must be positive: " + provider.pollInterval());
         config.seedProviders.add(provider);
         return this;
     }

@@ -95,7 +95,9 @@ final class NodeConfig {
     }
 
     List<String> seeds() {
-        return get(SEEDS).stream().flatMap(text -> SeedParser.parse(text).stream()).toList();
+        return get(SEEDS).stream()
+                .flatMap(text -> SeedParser.parse(text).stream())
+                .toList();
     }
 
     @Nullable
@@ -112,7 +114,8 @@ final class NodeConfig {
     @Nullable
     TlsOptions tlsWithRules() {
         if (tls == null) return null;
-        TlsOptions options = tls.allow(get(TLS_ALLOW).toArray(String[]::new)).deny(get(TLS_DENY).toArray(String[]::new));
+        TlsOptions options = tls.allow(get(TLS_ALLOW).toArray(String[]::new))
+                .deny(get(TLS_DENY).toArray(String[]::new));
         options = find(TLS_DENY_FILE).map(options::denyFile).orElse(options);
         return find(TLS_MEMBER_NAME).map(options::memberName).orElse(options);
     }
@@ -130,21 +133,26 @@ final class NodeConfig {
     }
 
     RumorSettings rumors() {
-        long periodNanos = find(GOSSIP_INTERVAL).map(Duration::toNanos).orElse(membership().gossipIntervalNanos());
+        long periodNanos =
+                find(GOSSIP_INTERVAL).map(Duration::toNanos).orElse(membership().gossipIntervalNanos());
         return new RumorSettings(periodNanos, get(FANOUT).intValue(), get(GOSSIP_MODE), false);
     }
 
     /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */
     ProtocolSettings protocolsFor(long environmentHeapBytes) {
-        ProtocolSettings settings = ProtocolSettings.DEFAULT.forHeap(find(HEAP_BYTES).orElse(environmentHeapBytes));
+        ProtocolSettings settings =
+                ProtocolSettings.DEFAULT.forHeap(find(HEAP_BYTES).orElse(environmentHeapBytes));
         settings = find(TOPIC_BUFFER_BYTES).map(settings::withTopicBufferBytes).orElse(settings);
-        return find(STATE_BYTES_PER_SECOND).map(settings::withStateBytesPerSecond).orElse(settings);
+        return find(STATE_BYTES_PER_SECOND)
+                .map(settings::withStateBytesPerSecond)
+                .orElse(settings);
     }
 
     Optional<RecorderSettings> recording() {
         return find(RECORD)
                 .map(RecorderSettings::in)
-                .map(settings -> find(RECORD_MAX_BYTES).map(settings::withMaxBytes).orElse(settings));
+                .map(settings ->
+                        find(RECORD_MAX_BYTES).map(settings::withMaxBytes).orElse(settings));
     }
 
     /** @throws InvalidSettingException if settings do not go together */

@@ -100,7 +100,11 @@ final class NodeLauncher {
                         "tls cannot be set in a simulation, since a handshake is not deterministic");
             for (String seed : config.seeds())
                 if (config.bind().port() == 0 && !binding.isSimulated() && !SeedParser.hasPort(seed))
-                    throw new InvalidSettingException(SEEDS, ": seed \"" + seed + "\" needs a port (HOST:PORT), since ", BIND, " has an ephemeral port");
+                    throw new InvalidSettingException(
+                            SEEDS,
+                            ": seed \"" + seed + "\" needs a port (HOST:PORT), since ",
+                            BIND,
+                            " has an ephemeral port");
             return starter.apply(binding);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -133,8 +137,12 @@ final class NodeLauncher {
                 && !config.get(ALLOW_PLAINTEXT)
                 && !binding.isSimulated()
                 && !(binding.address().isLoopback() && isLocal)) {
-            throw new InvalidSettingException(ENCRYPTION_KEY, " is not set: a node on " + (lookup == null || advertise == null ? advertised : advertise)
-                    + " needs one, or ", ALLOW_PLAINTEXT, " to run unencrypted");
+            throw new InvalidSettingException(
+                    ENCRYPTION_KEY,
+                    " is not set: a node on " + (lookup == null || advertise == null ? advertised : advertise)
+                            + " needs one, or ",
+                    ALLOW_PLAINTEXT,
+                    " to run unencrypted");
         }
         return binding.adjusted(new NodeSettings(
                 config.get(CLUSTER),
@@ -152,8 +160,9 @@ final class NodeLauncher {
     }
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
-        NodeStore store =
-                config.find(DATA_DIRECTORY).map(directory -> new NodeStore(directory, config.get(FSYNC_INTERVAL))).orElse(null);
+        NodeStore store = config.find(DATA_DIRECTORY)
+                .map(directory -> new NodeStore(directory, config.get(FSYNC_INTERVAL)))
+                .orElse(null);
         Recorder recorder = null;
         Driver driver = null;
         try {
@@ -211,9 +220,7 @@ final class NodeLauncher {
 
     /** Returns null if the settings name the advertised address outright. */
     private @Nullable AdvertisedAddresses lookUpAddresses(Binding binding) {
-        boolean isFixed = advertise == null
-                ? !binding.address().isWildcard()
-                : Address.parse(advertise, 0) != null;
+        boolean isFixed = advertise == null ? !binding.address().isWildcard() : Address.parse(advertise, 0) != null;
         if (isFixed) return null;
         if (binding.isSimulated())
             throw new IllegalArgumentException("advertise must be an IP address in a simulation: " + advertise);

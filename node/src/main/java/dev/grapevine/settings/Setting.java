@@ -126,7 +126,8 @@ public record Setting<T>(
 
     /** Returns the meaning, followed by the range and the default. */
     public String description() {
-        String choices = choices().stream().map(each -> "`" + format(each) + "`").collect(Collectors.joining(", "));
+        String choices =
+                choices().stream().map(each -> "`" + format(each) + "`").collect(Collectors.joining(", "));
         return meaning
                 + (choices.isEmpty() ? "" : " It is one of " + choices + ".")
                 + (range.isEmpty() ? "" : " It must be " + range + ".")

@@ -51,34 +51,36 @@ public final class SettingTable {
     /** The node multiplies an interval and adds it to its clock, which overflows after 292 years. */
     private static final Duration MAX_INTERVAL = ChronoUnit.DECADES.getDuration();
 
-    public static final Setting<String> CLUSTER = row(Setting.of("cluster", TEXT, "default", """
-            The cluster's name. Packets from other clusters are dropped before they are decoded.""")
-            .parsedBy(SettingTable::checkCluster));
+    public static final Setting<String> CLUSTER =
+            row(Setting.of("cluster", TEXT, "default", """
+            The cluster's name. Packets from other clusters are dropped before they are decoded.""").parsedBy(SettingTable::checkCluster));
 
-    public static final Setting<String> BIND = row(Setting.of("bind", TEXT, "127.0.0.1:0", """
+    public static final Setting<String> BIND =
+            row(Setting.of("bind", TEXT, "127.0.0.1:0", """
             The IP address to bind for both UDP and TCP, such as `10.0.0.5` or `[::]:7946`. Without a port it is 7946, and \
-            port 0 picks a free one. Either wildcard, `0.0.0.0` or `[::]`, serves IPv4 and IPv6, as far as the host has them.""")
-            .parsedBy(SettingTable::parseBind));
+            port 0 picks a free one. Either wildcard, `0.0.0.0` or `[::]`, serves IPv4 and IPv6, as far as the host has them.""").parsedBy(SettingTable::parseBind));
 
-    public static final Setting<String> ADVERTISE = row(Setting.<String>of("advertise", TEXT, null, """
+    public static final Setting<String> ADVERTISE =
+            row(Setting.<String>of("advertise", TEXT, null, """
             The address at which other members reach this one, if it differs from the bound address. It is an IP address, \
             an interface such as `eth0`, or a host name, which is resolved again and again; without a port, the bound one \
             applies. By default a node on a wildcard advertises the address that reaches its seeds, and then the one that \
             a peer observes.""").parsedBy(SettingTable::checkAdvertise));
 
-    public static final Setting<List<String>> SEEDS = row(Setting.of("seeds", LIST, List.<String>of(), """
+    public static final Setting<List<String>> SEEDS =
+            row(Setting.of("seeds", LIST, List.<String>of(), """
             The members to join through, as `host:port` or `[v6]:port`. Without a port, this node's own applies. A host \
-            name stands for all its addresses. The node resolves it again and retries indefinitely.""")
-            .parsedBy(seeds -> seeds.forEach(SeedParser::parse)));
+            name stands for all its addresses. The node resolves it again and retries indefinitely.""").parsedBy(seeds -> seeds.forEach(SeedParser::parse)));
 
-    public static final Setting<Duration> COLD_START_TIMEOUT = row(timeout(
-            "cold-start-timeout", Duration.ofNanos(MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS), """
+    public static final Setting<Duration> COLD_START_TIMEOUT =
+            row(timeout("cold-start-timeout", Duration.ofNanos(MemberCommand.ExpectSeeds.DEFAULT_TIMEOUT_NANOS), """
             How long the seeds may stay silent before this node assumes that no cluster is running yet, and becomes ready \
             without them. A node cannot tell that from a partition, so choose a long timeout if starting empty is worse \
             than starting late. Seeds that are this node itself are not waited for. There is no cold start while a seed \
             has another key, certificate or cluster name, or a provider lists one as ready."""));
 
-    public static final Setting<Map<String, String>> TAGS = row(Setting.of("tags", MAP, Map.<String, String>of(), """
+    public static final Setting<Map<String, String>> TAGS =
+            row(Setting.of("tags", MAP, Map.<String, String>of(), """
             This node's tags, which all members see. Together they may take 512 bytes.""").parsedBy(Arguments::tags));
 
     public static final Setting<Profile> PROFILE = row(Setting.of("profile", CHOICE, Profile.LAN, """
@@ -92,12 +94,14 @@ public final class SettingTable {
             How long a suspect has to refute before it is declared failed, in a cluster of ten. It grows with the cluster. \
             A longer one tolerates longer pauses and detects crashes later. The default comes from the profile (LAN: 400 ms)."""));
 
-    public static final Setting<Double> PHI_ACCRUAL = row(Setting.<Double>of("phi-accrual", NUMBER, null, """
+    public static final Setting<Double> PHI_ACCRUAL =
+            row(Setting.<Double>of("phi-accrual", NUMBER, null, """
             The threshold of the phi accrual failure detector (Hayashibara et al., 2004), typically 8. That detector adapts \
             the time until a suspicion to the delays that it has seen from each member, in proportion to the threshold. By \
             default it is off, and a member has half a probe interval to respond.""").within("positive", phi -> phi > 0));
 
-    public static final Setting<Duration> REAP_FAILED_AFTER = row(interval("reap-failed-after", Duration.ofDays(3), """
+    public static final Setting<Duration> REAP_FAILED_AFTER =
+            row(interval("reap-failed-after", Duration.ofDays(3), """
             How long a member stays failed before it is reaped. It then counts as having left, and its node state and \
             services are deleted. The shortest setting in the cluster applies."""));
 
@@ -106,7 +110,8 @@ public final class SettingTable {
             cluster must use it. Rumors, topics and aggregates still reach every member; features that need the full \
             member list are rejected."""));
 
-    public static final Setting<GossipMode> GOSSIP_MODE = row(Setting.of("gossip-mode", CHOICE, GossipMode.PUSH_PULL, """
+    public static final Setting<GossipMode> GOSSIP_MODE =
+            row(Setting.of("gossip-mode", CHOICE, GossipMode.PUSH_PULL, """
             How rumors are exchanged."""));
 
     public static final Setting<Long> FANOUT = row(between("fanout", INTEGER, 1, 1, RumorSettings.MAX_FANOUT, """
@@ -115,7 +120,8 @@ public final class SettingTable {
     public static final Setting<Duration> GOSSIP_INTERVAL = row(interval("gossip-interval", null, """
             The time between rumor rounds. The default comes from the profile (LAN: 200 ms)."""));
 
-    public static final Setting<TransportMode> TRANSPORT = row(Setting.of("transport", CHOICE, TransportMode.AUTO, """
+    public static final Setting<TransportMode> TRANSPORT =
+            row(Setting.of("transport", CHOICE, TransportMode.AUTO, """
             The IP protocols: UDP and TCP, or only TCP, in which case no UDP socket is opened."""));
 
     public static final Setting<Long> MAX_PACKET_BYTES = row(between(
@@ -126,7 +132,8 @@ public final class SettingTable {
             TransportSettings.MAX_PACKET_BYTES,
             "The largest UDP payload that path MTU discovery tries."));
 
-    public static final Setting<String> ENCRYPTION_KEY = row(Setting.<String>of("encryption-key", TEXT, null, """
+    public static final Setting<String> ENCRYPTION_KEY =
+            row(Setting.<String>of("encryption-key", TEXT, null, """
             The key that encrypts all traffic with AES-256-GCM, the same on all members. It is 32 bytes in Base64, as \
             `grapevine keygen` prints them, or 64 hexadecimal digits. Up to seven further keys may follow after commas; \
             they only decrypt.""").parsedBy(SettingTable::parseKeys));
@@ -139,28 +146,31 @@ public final class SettingTable {
             Allows unencrypted traffic on an address other than loopback, where anyone on the network can read and forge \
             packets. Without this, such a node fails to start unless it has an encryption key or TLS."""));
 
-    public static final Setting<List<String>> TLS_ALLOW = row(Setting.of("tls.allow", LIST, List.<String>of(), """
+    public static final Setting<List<String>> TLS_ALLOW =
+            row(Setting.of("tls.allow", LIST, List.<String>of(), """
             Patterns of subject alternative names, of which a peer's certificate must match one. Without any, every \
             certificate of a trusted CA is admitted.""").parsedBy(Admission::checked));
 
-    public static final Setting<List<String>> TLS_DENY = row(Setting.of("tls.deny", LIST, List.<String>of(), """
+    public static final Setting<List<String>> TLS_DENY =
+            row(Setting.of("tls.deny", LIST, List.<String>of(), """
             Patterns of subject alternative names that are refused.""").parsedBy(Admission::checked));
 
     public static final Setting<Path> TLS_DENY_FILE = row(Setting.<Path>of("tls.deny-file", PATH, null, """
             A file with more patterns that are refused, one per line. The node reads it once a second."""));
 
-    public static final Setting<String> TLS_MEMBER_NAME = row(Setting.<String>of("tls.member-name", TEXT, null, """
-            A pattern that ties each member's name to its certificate, such as `{name}.example.org`.""")
-            .parsedBy(Admission::checkedNameRule));
+    public static final Setting<String> TLS_MEMBER_NAME =
+            row(Setting.<String>of("tls.member-name", TEXT, null, """
+            A pattern that ties each member's name to its certificate, such as `{name}.example.org`.""").parsedBy(Admission::checkedNameRule));
 
     public static final Setting<Path> DATA_DIRECTORY = row(Setting.<Path>of("data-directory", PATH, null, """
             The directory in which the node's generation, peer addresses and replicated state survive a restart. Each node \
             needs its own. By default nothing is persisted."""));
 
-    public static final Setting<Duration> FSYNC_INTERVAL = row(Setting.of("fsync-interval", DURATION, Duration.ofSeconds(1), """
+    public static final Setting<Duration> FSYNC_INTERVAL =
+            row(Setting.of("fsync-interval", DURATION, Duration.ofSeconds(1), """
             The longest delay between a write and its fsync. Zero syncs every batch of writes at once. This bounds what a \
             power failure can lose; a crash of the process loses nothing that was handed to the operating system.""")
-            .within("from zero to ten years", time -> !time.isNegative() && time.compareTo(MAX_INTERVAL) <= 0));
+                    .within("from zero to ten years", time -> !time.isNegative() && time.compareTo(MAX_INTERVAL) <= 0));
 
     public static final Setting<Duration> DRAIN_TIMEOUT = row(timeout("drain-timeout", Duration.ofSeconds(20), """
             How long a graceful leave waits for other members to confirm this node's acknowledged writes. A limit on the \
@@ -219,7 +229,9 @@ public final class SettingTable {
 
     private static Setting<Duration> interval(String name, @Nullable Duration defaultValue, String meaning) {
         return Setting.of(name, DURATION, defaultValue, meaning)
-                .within("positive and at most ten years", time -> time.isPositive() && time.compareTo(MAX_INTERVAL) <= 0);
+                .within(
+                        "positive and at most ten years",
+                        time -> time.isPositive() && time.compareTo(MAX_INTERVAL) <= 0);
     }
 
     private static Setting<Long> between(
@@ -229,7 +241,8 @@ public final class SettingTable {
     }
 
     private static Setting<Long> atLeast(String name, long min, String meaning) {
-        String range = min == 1 ? "positive" : "at least " + (min < 1 << 20 ? (min >> 10) + " KiB" : (min >> 20) + " MiB");
+        String range =
+                min == 1 ? "positive" : "at least " + (min < 1 << 20 ? (min >> 10) + " KiB" : (min >> 20) + " MiB");
         return Setting.<Long>of(name, SIZE, null, meaning).within(range, bytes -> bytes >= min);
     }
 
@@ -267,7 +280,7 @@ public final class SettingTable {
                     ENCRYPTION_KEY,
                     " is not set: the variable " + placeholder.group(1) + " has no value; " + HOW_TO_GET_A_KEY);
         return EncryptionKeys.parse(text)
-                .orElseThrow(() ->
-                        new InvalidSettingException(ENCRYPTION_KEY, " must be 32 bytes in Base64; " + HOW_TO_GET_A_KEY));
+                .orElseThrow(() -> new InvalidSettingException(
+                        ENCRYPTION_KEY, " must be 32 bytes in Base64; " + HOW_TO_GET_A_KEY));
     }
 }

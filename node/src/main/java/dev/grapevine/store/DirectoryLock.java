@@ -39,6 +39,7 @@ public final class DirectoryLock implements AutoCloseable {
     private final Object fileIdentity;
     private final boolean existed;
     private final RandomAccessFile handle; // unlike a FileChannel, not closed by an interrupt
+    private boolean isClosed;
 
     private DirectoryLock(
             Path file, Object directoryIdentity, Object fileIdentity, boolean existed, RandomAccessFile handle) {
@@ -144,10 +145,11 @@ public final class DirectoryLock implements AutoCloseable {
     /**
      * Verifies that this lock is still held.
      *
-     * @return false if the directory was deleted
+     * @return false if the directory was deleted, or the lock closed
      * @throws IOException if another process has taken the lock
      */
     boolean verify() throws IOException {
+        if (isClosed) return false;
         try {
             if (!identity(file).equals(fileIdentity)) return false;
         } catch (NoSuchFileException e) {
@@ -160,6 +162,8 @@ public final class DirectoryLock implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        if (isClosed) return; // the directory may have another owner by now
+        isClosed = true;
         try (handle) {
             handle.setLength(0); // clears the PID, since this process may keep running
         } finally {

@@ -145,7 +145,11 @@ public final class WriteAheadLog implements AutoCloseable {
                 while (!log.compactStep()) {}
             }
             WriteAheadLog opened = new WriteAheadLog(
-                    log, fsyncInterval.toNanos(), disk.toString(), recovered.remove(CORRUPTION_MARKER) == null, recovery.isMissing());
+                    log,
+                    fsyncInterval.toNanos(),
+                    disk.toString(),
+                    recovered.remove(CORRUPTION_MARKER) == null,
+                    recovery.isMissing());
             opened.writer.start();
             return opened;
         } catch (IOException | RuntimeException | Error error) {

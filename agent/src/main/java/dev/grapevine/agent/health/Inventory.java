@@ -40,7 +40,11 @@ final class Inventory {
     private final List<ServiceStore.Entry> unsaved = new ArrayList<>();
     private final Set<String> unpublished = new TreeSet<>(Set.of(NODE)); // the node first: its checks affect the rest
 
-    Inventory(Consumer<List<ServiceStore.Entry>> store, ServicePublisher publisher, Duration minDeregisterAfter, LongSupplier clock) {
+    Inventory(
+            Consumer<List<ServiceStore.Entry>> store,
+            ServicePublisher publisher,
+            Duration minDeregisterAfter,
+            LongSupplier clock) {
         this.store = store;
         this.publisher = publisher;
         this.minDeregisterAfter = minDeregisterAfter;
@@ -148,7 +152,11 @@ final class Inventory {
 
     /** Notes that these are to be deleted from the store, unless they are put again before the commit. */
     void forget(Collection<ServiceStore.Entry> saved) {
-        unsaved.addAll(0, saved.stream().map(entry -> ServiceStore.Entry.deleted(entry.key())).toList());
+        unsaved.addAll(
+                0,
+                saved.stream()
+                        .map(entry -> ServiceStore.Entry.deleted(entry.key()))
+                        .toList());
     }
 
     /** Notes that a check's status is to be persisted. */

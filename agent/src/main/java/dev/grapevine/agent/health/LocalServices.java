@@ -242,7 +242,8 @@ public final class LocalServices implements AutoCloseable {
             if (store != null) store.sync();
         } catch (IOException e) {
             throw new HttpException(
-                    500, "the change is in effect, but cannot be written to the data directory; see the agent's health");
+                    500,
+                    "the change is in effect, but cannot be written to the data directory; see the agent's health");
         }
     }
 

@@ -205,7 +205,8 @@ class ServiceStoreTest {
                 {"key":"check/c","check":{"id":"c","name":"C","serviceId":"web","type":"TTL","spec":{"ttl":"1h"}},\
                 "status":{"type":"TTL","health":"WARNING","output":"slow","expiresMillis":5}}]""";
         byte[] key = "service/web".getBytes(UTF_8);
-        byte[] later = text.replace("{\"key\"", "{\"ofALaterRelease\":1,\"key\"").getBytes(UTF_8);
+        byte[] later =
+                text.replace("{\"key\"", "{\"ofALaterRelease\":1,\"key\"").getBytes(UTF_8);
         try (WriteAheadLog log = WriteAheadLog.open(directory.resolve("services"), Duration.ZERO, new HashMap<>())) {
             log.append(List.of(new StorageRecord(key, later)));
         }
@@ -214,7 +215,8 @@ class ServiceStoreTest {
         write(Entry.deleted(check.key()), check);
 
         Map<Key, byte[]> records = new HashMap<>();
-        WriteAheadLog.open(directory.resolve("services"), Duration.ZERO, records).close();
+        WriteAheadLog.open(directory.resolve("services"), Duration.ZERO, records)
+                .close();
         assertThat(new String(records.get(new Key(key)), UTF_8)).isEqualTo(text);
     }
 }

@@ -54,24 +54,33 @@ public final class AgentCommand implements Callable<Integer> {
     static final class WithNodeOptions implements IModelTransformer {
         static final List<Setting<?>> SETTINGS = NodeOptions.ALL.stream()
                 .filter(setting -> setting.type() != Type.LIST && setting.type() != Type.MAP)
-                .filter(setting -> !setting.equals(SettingTable.ENCRYPTION_KEY) && !setting.name().contains("."))
+                .filter(setting -> !setting.equals(SettingTable.ENCRYPTION_KEY)
+                        && !setting.name().contains("."))
                 .toList();
 
         @Override
         public CommandSpec transform(CommandSpec command) {
-            for (Setting<?> setting : SETTINGS) if (command.findOption(setting.name()) == null) command.addOption(option(setting));
+            for (Setting<?> setting : SETTINGS)
+                if (command.findOption(setting.name()) == null) command.addOption(option(setting));
             return new Output.WithoutReport().transform(command);
         }
 
         private static OptionSpec option(Setting<?> setting) {
             String name = "--" + setting.name();
             String choices = setting.choices().stream().map(Setting::format).collect(Collectors.joining("|"));
-            String summary = setting.meaning().replaceFirst("(?<=\\.) [A-Z].*", "").replace("`", "");
+            String summary =
+                    setting.meaning().replaceFirst("(?<=\\.) [A-Z].*", "").replace("`", "");
             String byDefault = Setting.format(NodeOptions.defaultOf(setting));
-            return OptionSpec.builder(setting.equals(SettingTable.DATA_DIRECTORY) ? new String[] {name, "--data-dir"} : new String[] {name})
+            return OptionSpec.builder(
+                            setting.equals(SettingTable.DATA_DIRECTORY)
+                                    ? new String[] {name, "--data-dir"}
+                                    : new String[] {name})
                     .type(setting.type() == Type.FLAG ? Boolean.class : String.class)
                     .paramLabel(choices.isEmpty() ? setting.type().name() : choices)
-                    .description(summary + (byDefault.isEmpty() || setting.type() == Type.FLAG ? "" : " Default: " + byDefault + "."))
+                    .description(summary
+                            + (byDefault.isEmpty() || setting.type() == Type.FLAG
+                                    ? ""
+                                    : " Default: " + byDefault + "."))
                     .build();
         }
     }
@@ -154,7 +163,8 @@ public final class AgentCommand implements Callable<Integer> {
         Map<String, Object> overrides = new HashMap<>();
         if (name != null) overrides.put("name", name);
         for (Setting<?> setting : WithNodeOptions.SETTINGS)
-            if (spec.findOption(setting.name()).getValue() instanceof Object value) overrides.put(setting.name(), value);
+            if (spec.findOption(setting.name()).getValue() instanceof Object value)
+                overrides.put(setting.name(), value);
         certificates.addTo(overrides);
         if (seeds != null)
             overrides.put(

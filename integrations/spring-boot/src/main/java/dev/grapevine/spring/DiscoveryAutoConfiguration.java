@@ -40,7 +40,8 @@ class DiscoveryAutoConfiguration {
     @Bean
     GrapevineCustomizer grapevineClusterNameCheck(GrapevineProperties properties, Environment environment) {
         return builder -> {
-            if (new NodeProperties(environment).find(SettingTable.CLUSTER).isEmpty() && !TestIsolation.applies(properties, environment))
+            if (new NodeProperties(environment).find(SettingTable.CLUSTER).isEmpty()
+                    && !TestIsolation.applies(properties, environment))
                 throw new InvalidPropertyException(
                         "grapevine.cluster",
                         "set it to the same name in all services that should find each other; by default each application"

@@ -82,7 +82,9 @@ class GrapevineAutoConfiguration {
                 new LocalService(properties.service(), registration, context.getEnvironment()),
                 registration,
                 new ActuatorHealth(context, registration.healthCheckTimeout()));
-        boolean hasDirectory = new NodeProperties(context.getEnvironment()).find(SettingTable.DATA_DIRECTORY).isPresent();
+        boolean hasDirectory = new NodeProperties(context.getEnvironment())
+                .find(SettingTable.DATA_DIRECTORY)
+                .isPresent();
         registrar.removeRestored(service -> hasDirectory || StatusCheck.isAutomatic(service));
         return registrar;
     }

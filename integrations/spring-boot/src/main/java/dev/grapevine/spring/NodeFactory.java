@@ -34,8 +34,19 @@ import org.springframework.core.env.Environment;
 final class NodeFactory {
     /** The settings that lead to the cluster and the files of production, and so do not apply in tests. */
     private static final Set<Setting<?>> PRODUCTION_ONLY = Set.of(
-            BIND, ADVERTISE, SEEDS, ENCRYPTION_KEY, ENCRYPTION_MODE, ALLOW_PLAINTEXT, TLS_ALLOW, TLS_DENY, TLS_DENY_FILE,
-            TLS_MEMBER_NAME, DATA_DIRECTORY, RECORD, RECORD_MAX_BYTES);
+            BIND,
+            ADVERTISE,
+            SEEDS,
+            ENCRYPTION_KEY,
+            ENCRYPTION_MODE,
+            ALLOW_PLAINTEXT,
+            TLS_ALLOW,
+            TLS_DENY,
+            TLS_DENY_FILE,
+            TLS_MEMBER_NAME,
+            DATA_DIRECTORY,
+            RECORD,
+            RECORD_MAX_BYTES);
 
     private final GrapevineProperties properties;
     private final ApplicationContext context;
@@ -55,7 +66,8 @@ final class NodeFactory {
         JdkTimer.startDetached();
         boolean isIsolated = TestIsolation.applies(properties, environment);
         try {
-            Grapevine.Builder builder = newBuilder().cluster(environment.getProperty("spring.application.name", "default"));
+            Grapevine.Builder builder =
+                    newBuilder().cluster(environment.getProperty("spring.application.name", "default"));
             for (Setting<?> setting : SettingTable.ALL)
                 if (!isIsolated || !PRODUCTION_ONLY.contains(setting))
                     settings.find(setting).ifPresent(value -> setting.applyTo(builder, value));
@@ -86,7 +98,8 @@ final class NodeFactory {
         context.getBeanProvider(SeedProvider.class).orderedStream().forEach(providers::add);
         providers.forEach(builder::seedProvider);
         new ArbiterFactory(context)
-                .create(providers.size() + settings.find(SEEDS).orElse(List.of()).size())
+                .create(providers.size()
+                        + settings.find(SEEDS).orElse(List.of()).size())
                 .ifPresent(builder::arbiter);
     }
 

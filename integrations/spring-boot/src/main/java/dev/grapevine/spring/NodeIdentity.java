@@ -39,8 +39,7 @@ final class NodeIdentity {
         String host = HostName.find().orElse("host");
         if (settings.find(DATA_DIRECTORY).isPresent()) return application + "-" + host; // a volume outlives its address
         String prefix = application + "-" + variable("POD_NAME").orElse(host);
-        String place =
-                String.join(" ", prefix, bind(), settings.find(ADVERTISE).orElse("null"), ownAddress());
+        String place = String.join(" ", prefix, bind(), settings.find(ADVERTISE).orElse("null"), ownAddress());
         UUID suffix =
                 hasFixedPort() ? UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8)) : UUID.randomUUID();
         return prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX_CHARS)) + "-"

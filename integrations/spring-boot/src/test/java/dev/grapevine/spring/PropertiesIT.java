@@ -107,7 +107,8 @@ class PropertiesIT {
         application
                 .withPropertyValues("grapevine.partial-view=true", "grapevine.data-directory=" + folder)
                 .run(context -> assertThat(context.getStartupFailure())
-                        .hasMessageContaining("grapevine.partial-view cannot be combined with grapevine.data-directory"));
+                        .hasMessageContaining(
+                                "grapevine.partial-view cannot be combined with grapevine.data-directory"));
     }
 
     @Test

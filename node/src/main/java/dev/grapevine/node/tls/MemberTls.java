@@ -32,8 +32,7 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
     private final TlsOptions options;
     private final Admission configured;
     private final boolean dials;
-    private final BoundedRead<List<String>> denyFile =
-            new BoundedRead<>("its file system", this::readDenyFile);
+    private final BoundedRead<List<String>> denyFile = new BoundedRead<>("its file system", this::readDenyFile);
     private final CertificateReloader certificate;
     private Admission admission; // these two are used by one thread at a time
     private List<String> lastRead;
@@ -93,7 +92,8 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
 
     @Override
     public List<Reason> reasons() {
-        return Stream.concat(certificate.reasons().stream(), denyFileFailure.stream()).toList();
+        return Stream.concat(certificate.reasons().stream(), denyFileFailure.stream())
+                .toList();
     }
 
     /** Polls until the driver is closed. */

@@ -57,7 +57,9 @@ public final class PemSource implements TlsProvider {
             Loaded read = new Loaded(
                     contents(),
                     PemFiles.context(ca, certificate, privateKey),
-                    Stream.ofNullable(ca).map(PemFiles::certificates).flatMap(Stream::of)
+                    Stream.ofNullable(ca)
+                            .map(PemFiles::certificates)
+                            .flatMap(Stream::of)
                             .map(X509Certificate.class::cast)
                             .collect(Collectors.toUnmodifiableSet()));
             if (read.contents.equals(contents())) return read; // otherwise its parts may disagree
