@@ -16,7 +16,7 @@ jobs:
   verify:
     runs-on: ubuntu-24.04
     timeout-minutes: 40
-    # ./verify installs Debian's builds of the peers, and its tests create network namespaces.
+    # ./verify --all installs Debian's builds of the peers, and its tests create network namespaces.
     container:
       image: debian:bookworm
       options: --privileged --init

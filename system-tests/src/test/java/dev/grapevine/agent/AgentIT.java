@@ -419,8 +419,9 @@ class AgentIT {
             Settings settings = Settings.of(Map.of("services", List.of(fresh, bad)), null, Map.of());
             assertThatThrownBy(() -> reload(a, settings)).isInstanceOf(IllegalArgumentException.class);
         }
-        Settings invalidWeight = Settings.of(Map.of("services", List.of(fresh), "tags.weight", "2.5"), null, Map.of());
-        assertThatThrownBy(() -> reload(a, invalidWeight)).hasMessageContaining("tag weight must be an integer");
+        Map<String, Object> invalidWeight = Map.of("services", List.of(fresh), "tags.weight", "2.5");
+        assertThatThrownBy(() -> reload(a, Settings.of(invalidWeight, null, Map.of())))
+                .hasMessageContaining("tag weight must be an integer");
         assertThatThrownBy(() -> Settings.of(Map.of("dns.ttl", "soon"), null, Map.of()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(get(a, "/v1/agent/services").body()).contains("db").doesNotContain("fresh");

@@ -30,7 +30,7 @@ public final class Chromium implements AutoCloseable {
                         .map(name -> Path.of(directory, name)))
                 .filter(Files::isExecutable)
                 .findFirst();
-        Prerequisites.require(executable.isPresent(), "chromium is not on the PATH; ./verify installs it");
+        Prerequisites.require(executable.isPresent(), "chromium is not on the PATH; ./verify --all installs it");
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         try {

@@ -30,6 +30,7 @@ import dev.grapevine.TopicOptions;
 import dev.grapevine.WriteResult;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.settings.InvalidSettingException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -599,6 +600,7 @@ class ErrorRuleTest {
     }
 
     private static String describe(Throwable error) {
+        if (error instanceof InvalidSettingException) return IllegalArgumentException.class.getSimpleName(); // it is one
         String name = switch (error) {
             case RejectedException rejected -> rejected.reason().name();
             case RpcException failed -> failed.reason().name();

@@ -58,6 +58,9 @@ public final class AgentCommand implements Callable<Integer> {
                         && !setting.name().contains("."))
                 .toList();
 
+        private static final Map<Setting<?>, String> LABELS = Map.of(
+                SettingTable.CLUSTER, "NAME", SettingTable.BIND, "ADDRESS[:PORT]", SettingTable.ADVERTISE, "ADDRESS[:PORT]");
+
         @Override
         public CommandSpec transform(CommandSpec command) {
             for (Setting<?> setting : SETTINGS)
@@ -76,7 +79,7 @@ public final class AgentCommand implements Callable<Integer> {
                                     ? new String[] {name, "--data-dir"}
                                     : new String[] {name})
                     .type(setting.type() == Type.FLAG ? Boolean.class : String.class)
-                    .paramLabel(choices.isEmpty() ? setting.type().name() : choices)
+                    .paramLabel(choices.isEmpty() ? LABELS.getOrDefault(setting, setting.type().name()) : choices)
                     .description(summary
                             + (byDefault.isEmpty() || setting.type() == Type.FLAG
                                     ? ""
