@@ -20,6 +20,11 @@ module dev.grapevine.core {
     exports dev.grapevine.coordinates.engine to
             dev.grapevine,
             dev.grapevine.serf;
+    exports dev.grapevine.management to
+            dev.grapevine,
+            dev.grapevine.coordination,
+            dev.grapevine.testkit,
+            dev.grapevine.spring;
     exports dev.grapevine.rumor to
             dev.grapevine,
             dev.grapevine.testkit,

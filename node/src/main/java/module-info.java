@@ -9,10 +9,6 @@ module dev.grapevine {
 
     exports dev.grapevine;
     exports dev.grapevine.tracing;
-    exports dev.grapevine.management to
-            dev.grapevine.coordination,
-            dev.grapevine.testkit,
-            dev.grapevine.spring;
     exports dev.grapevine.runtime to
             dev.grapevine.coordination,
             dev.grapevine.testkit,
@@ -26,4 +22,8 @@ module dev.grapevine {
     exports dev.grapevine.store to
             dev.grapevine.serf,
             dev.grapevine.redis;
+
+    // For ManagementCodec, which reads and creates the records that members exchange.
+    opens dev.grapevine.node.management to
+            dev.grapevine.core;
 }

@@ -11,14 +11,14 @@ public sealed interface NodeCommand extends Command {
     }
 
     /**
-     * Responds to {@link NodeEvent.InspectionRequested}.
+     * Responds to {@link NodeEvent.ManagementRequested}.
      *
-     * @param report an encoded {@link InspectionReport}; empty to reject the request
+     * @param body see {@link dev.grapevine.management.ManagementCodec}
      */
-    record RespondToInspection(long stream, byte[] report) implements NodeCommand {}
+    record RespondToTool(long stream, int id, byte[] body) implements NodeCommand {}
 
     /**
-     * Makes the node answer {@link Diagnosis} requests, which it rejects until then.
+     * Makes the node answer the diagnostic requests of tools, which it rejects until then.
      *
      * @param version of the software, at most 64 bytes
      */

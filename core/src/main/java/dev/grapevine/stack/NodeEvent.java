@@ -3,6 +3,7 @@ package dev.grapevine.stack;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.management.ManagementMessage;
 import dev.grapevine.swim.KnownPeer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,13 +14,13 @@ public sealed interface NodeEvent extends Event {
     record LagChanged(boolean isLagging, long stalenessNanos) implements NodeEvent {}
 
     /**
-     * An {@link Inspection} request arrived. {@link NodeCommand.RespondToInspection} responds to it.
+     * A tool has sent a request that the machine cannot answer. {@link NodeCommand.RespondToTool} responds to it.
      *
      * @param identity of the client; null without TLS
      */
-    record InspectionRequested(
+    record ManagementRequested(
             long stream,
-            Inspection.Request request,
+            ManagementMessage request,
             Address from,
             @Nullable PeerIdentity identity) implements NodeEvent {}
 

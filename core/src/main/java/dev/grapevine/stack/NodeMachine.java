@@ -15,6 +15,7 @@ import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.management.ManagementMessage;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
@@ -49,7 +50,6 @@ import dev.grapevine.transport.engine.TransportHost;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.EncryptionKeys;
-import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -86,7 +86,7 @@ public final class NodeMachine implements Machine {
     private final Transport transport;
     private final Membership membership;
     private final ProtocolDispatcher protocols;
-    private final DiagnosisServer diagnoses;
+    private final ManagementServer management;
     private final Interner interner;
     private final TagsInterner tags = new TagsInterner();
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
@@ -147,7 +147,7 @@ public final class NodeMachine implements Machine {
             membership.setHandshakes(new Handshakes(
                     transport::handshakeEndNanos, transport::lastHandshakeEndNanos, Transport.HANDSHAKE_TIMEOUT_NANOS));
         protocols = new ProtocolDispatcher(settings, random);
-        diagnoses = new DiagnosisServer(settings, membership, transport);
+        management = new ManagementServer(settings, membership, transport);
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
         membership.preferRelays(coordinates::detourNanos);
     }
@@ -276,7 +276,7 @@ public final class NodeMachine implements Machine {
                 || command instanceof TlsCommand
                 || command instanceof MemberCommand.SetAddress
                 || command instanceof MemberCommand.SetListenAddresses
-                || command instanceof NodeCommand.RespondToInspection);
+                || command instanceof NodeCommand.RespondToTool);
     }
 
     private static boolean needsFullView(Command command) {
@@ -322,9 +322,10 @@ public final class NodeMachine implements Machine {
 
     private void onCommand(NodeCommand command) {
         switch (command) {
-            case NodeCommand.RespondToInspection(long stream, byte[] report) ->
-                transport.reply(stream, new TypedMessage(Inspection.TYPE, new Inspection.Response(report)));
-            case NodeCommand.AllowDiagnosis(String version) -> diagnoses.allow(version);
+            case NodeCommand.RespondToTool(long stream, int id, byte[] body) ->
+                transport.reply(
+                        stream, new TypedMessage(ManagementMessage.TYPE, new ManagementMessage(id, true, body)));
+            case NodeCommand.AllowDiagnosis(String version) -> management.allow(version);
             case NodeCommand.InstallKey(byte[] key) -> transport.changeKeys(ring -> ring.install(key), false);
             case NodeCommand.UseKey(byte[] key) -> transport.changeKeys(ring -> ring.use(key), true);
             case NodeCommand.RemoveKey(byte[] key) -> transport.changeKeys(ring -> ring.remove(key), false);
@@ -353,8 +354,7 @@ public final class NodeMachine implements Machine {
     // ---- packets ----
 
     private @Nullable Encodable read(int type, ByteBuffer fields, UnaryOperator<Member> onMember) {
-        if (type == Diagnosis.TYPE) return Diagnosis.decode(fields);
-        if (type == Inspection.TYPE) return new Inspection.Request("").visitFields(Fields.reader(fields));
+        if (type == ManagementMessage.TYPE) return ManagementMessage.decode(fields);
         return protocols.hasProtocol(type) ? protocols.decode(type, fields) : Message.decode(type, fields, onMember);
     }
 
@@ -377,23 +377,14 @@ public final class NodeMachine implements Machine {
         public void onMessage(TypedMessage typed, Source from) {
             switch (typed.message()) {
                 case Encodable message
-                when from.isTool() && !(message instanceof Diagnosis || message instanceof Inspection.Request) ->
-                    transport.reject(from);
+                when from.isTool() && !(message instanceof ManagementMessage) -> transport.reject(from);
                 case QueryMessage.Relay relay
                 when transport.wouldUpgrade() -> {} // the other relays may be in the sender's stage
                 case Message.Join join when !from.isValidated() -> {} // the source address may be spoofed
                 case Message message ->
                     toMembership(new Membership.Input.Received(
                             new ReturnAddress(from.replyTo(), from.exchange(), from.isTcp()), message));
-                case Diagnosis message -> diagnoses.onMessage(message, from, context.epochMillis());
-                case Inspection.Request request -> {
-                    if (from.exchange() != 0)
-                        context.publish(new NodeEvent.InspectionRequested(
-                                from.exchange(),
-                                request,
-                                from.replyTo(),
-                                from.peer() == null ? null : from.peer().identity()));
-                }
+                case ManagementMessage message -> management.onMessage(message, from, context);
                 case Encodable message
                 when transport.claimsOtherAddress(from) -> transport.reject(from); // until membership says who is there
                 case Encodable message -> {

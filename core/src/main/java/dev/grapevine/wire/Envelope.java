@@ -56,7 +56,7 @@ public final class Envelope {
         STREAM
     }
 
-    private static final int VERSION = 0x20;
+    private static final int VERSION = 0x30;
     private static final int ENCRYPTED_FLAG = 8;
     private static final int HANDSHAKE_FLAG = 4;
     private static final int PAIRWISE_FLAGS = VERSION | ENCRYPTED_FLAG | Binding.STREAM.ordinal();

@@ -12,6 +12,7 @@ import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.Secret;
+import dev.grapevine.management.OverviewReport;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -19,7 +20,6 @@ import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
@@ -317,7 +317,7 @@ class EntryCodecTest {
 
     @Test
     void aClassNameIsNotLoadedIfTheExpectedTypeCannotMatch() {
-        for (Class<?> expectedType : List.of(InspectionReport.class, String.class, List.class, int.class)) {
+        for (Class<?> expectedType : List.of(OverviewReport.class, String.class, List.class, int.class)) {
             Fields sink = Fields.growingWriter();
             sink.u8(ValueWriter.NAMED_RECORD);
             sink.string("chosen.ByAnAttacker", 0, ValueWriter.MAX_NAME);

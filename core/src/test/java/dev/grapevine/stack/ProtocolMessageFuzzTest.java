@@ -3,6 +3,7 @@ package dev.grapevine.stack;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.aggregate.AggregateMessage;
 import dev.grapevine.coordinates.engine.CoordinateMessage;
+import dev.grapevine.management.ManagementMessage;
 import dev.grapevine.query.QueryMessage;
 import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.transport.engine.TransportMessages;
@@ -18,7 +19,7 @@ class ProtocolMessageFuzzTest {
     private static final List<Function<ByteBuffer, Encodable>> DECODERS = List.of(
             AggregateMessage::decode,
             CoordinateMessage::decode,
-            Diagnosis::decode,
+            ManagementMessage::decode,
             DrainMessage::decode,
             QueryMessage::decode,
             RpcMessage::decode,

@@ -121,7 +121,7 @@ class EnvelopeTest {
         assertRejects(envelope(false), Arrays.copyOf(plaintext, 6), Reason.TRUNCATED);
         assertRejects(envelope(true), Arrays.copyOf(encrypted, 33), Reason.TRUNCATED);
         byte[] futureVersion = plaintext.clone();
-        futureVersion[0] = 0x30;
+        futureVersion[0] = 0x40;
         assertRejects(envelope(false), futureVersion, Reason.UNKNOWN_VERSION);
         byte[] corrupt = plaintext.clone();
         corrupt[7] ^= 1;

@@ -11,7 +11,7 @@ import dev.grapevine.node.logging.EventLogger;
 import dev.grapevine.ring.RingEvent;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.runtime.MachineObserver;
-import dev.grapevine.stack.NodeEvent.InspectionRequested;
+import dev.grapevine.stack.NodeEvent.ManagementRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicEvent;
@@ -105,7 +105,7 @@ final class EventRouter implements MachineObserver {
         health.onEvent(event);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =
-                event instanceof RequestReceived || event instanceof InspectionRequested || event instanceof RingEvent;
+                event instanceof RequestReceived || event instanceof ManagementRequested || event instanceof RingEvent;
         if (isInternal) routeInternally(event);
         else listeners.publish(event);
     }

@@ -50,8 +50,8 @@ import dev.grapevine.node.lifecycle.Suspension;
 import dev.grapevine.node.listeners.Coalescing;
 import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.node.logging.EventLogger;
-import dev.grapevine.node.management.InspectionHandler;
 import dev.grapevine.node.management.LocalManagement;
+import dev.grapevine.node.management.ManagementHandler;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.metrics.LocalMeters;
 import dev.grapevine.node.query.LocalQuery;
@@ -81,7 +81,7 @@ import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Spans;
 import dev.grapevine.settings.SeedParser;
 import dev.grapevine.stack.Arguments;
-import dev.grapevine.stack.NodeEvent.InspectionRequested;
+import dev.grapevine.stack.NodeEvent.ManagementRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.swim.MemberCommand;
@@ -223,6 +223,7 @@ final class LocalNode implements Grapevine {
         management = new LocalManagement(
                 members,
                 health,
+                this::metrics,
                 this::services,
                 state,
                 machine,
@@ -233,14 +234,8 @@ final class LocalNode implements Grapevine {
                 keyring(),
                 config.keyringFile(),
                 config.get(ALLOW_MANAGEMENT_WRITES));
-        InspectionHandler inspections = new InspectionHandler(
-                members,
-                health,
-                this::metrics,
-                driver,
-                management,
-                machine.settings(),
-                !config.get(DISABLE_INSPECTION));
+        ManagementHandler requests =
+                new ManagementHandler(driver, management, machine.settings(), !config.get(DISABLE_INSPECTION));
 
         // What the machine tells the features.
         router.reportOutcomesTo(operations);
@@ -248,13 +243,13 @@ final class LocalNode implements Grapevine {
         router.health().explainNotJoined(discovery::problems);
         router.setInternalHandler(event -> {
             if (event instanceof RequestReceived received && received.handler().equals(RpcProtocol.MANAGEMENT_HANDLER))
-                inspections.onPeerRequest(received);
+                requests.onPeerRequest(received);
             else if (event instanceof RequestReceived received)
                 rpc.onRequestReceived(
                         received.session() == 0
                                 ? received.withIdentity(tls == null ? null : tls.identity())
                                 : received);
-            else if (event instanceof InspectionRequested request) inspections.onRequest(request);
+            else if (event instanceof ManagementRequested request) requests.onRequest(request);
             else if (event instanceof RingEvent ringEvent) rings.onEvent(ringEvent);
         });
         driver.closed()

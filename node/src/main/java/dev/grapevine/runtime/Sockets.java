@@ -22,10 +22,10 @@ public final class Sockets implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20; // the kernel may cap it
 
     private final @Nullable DatagramChannel datagrams;
-    private final ServerSocketChannel listener;
+    private final @Nullable ServerSocketChannel listener;
     private final Address address;
 
-    private Sockets(@Nullable DatagramChannel datagrams, ServerSocketChannel listener, Address address) {
+    private Sockets(@Nullable DatagramChannel datagrams, @Nullable ServerSocketChannel listener, Address address) {
         this.datagrams = datagrams;
         this.listener = listener;
         this.address = address;
@@ -52,6 +52,11 @@ public final class Sockets implements AutoCloseable {
         return new Sockets(null, listener, at.withPort(listener.socket().getLocalPort()));
     }
 
+    /** Binds nothing, for a machine that only opens connections. */
+    public static Sockets none() {
+        return new Sockets(null, null, Address.loopback(0));
+    }
+
     private static Sockets bindBoth(Address at, boolean allFamilies) throws IOException {
         for (int attempt = 1; ; attempt++) {
             DatagramChannel datagrams = datagrams(at, allFamilies);
@@ -75,7 +80,7 @@ public final class Sockets implements AutoCloseable {
         try {
             if (datagrams != null) datagrams.close();
         } finally {
-            listener.close();
+            if (listener != null) listener.close();
         }
     }
 
@@ -85,6 +90,8 @@ public final class Sockets implements AutoCloseable {
         return datagrams;
     }
 
+    /** Returns the TCP listener; null for {@link #none}. */
+    @Nullable
     ServerSocketChannel listener() {
         return listener;
     }

@@ -27,23 +27,23 @@ final class TcpSockets implements LoopHandler {
 
     private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
     private final Map<Long, Connection> connections = new HashMap<>();
-    private ServerSocketChannel listener;
+    private @Nullable ServerSocketChannel listener;
     private @Nullable SelectionKey key;
     private int inbound;
     private int outbound;
     private long lastAccepted;
 
-    TcpSockets(MachineRunner runner, ServerSocketChannel listener) {
+    TcpSockets(MachineRunner runner, @Nullable ServerSocketChannel listener) {
         this.runner = runner;
         this.listener = listener;
     }
 
     void start() throws IOException {
-        key = runner.loop().register(listener, SelectionKey.OP_ACCEPT, this);
+        if (listener != null) key = runner.loop().register(listener, SelectionKey.OP_ACCEPT, this);
     }
 
     /** Goes on after {@link #close}. Stream ids are not reused. */
-    void restart(ServerSocketChannel next) throws IOException {
+    void restart(@Nullable ServerSocketChannel next) throws IOException {
         listener = next;
         start();
     }
@@ -64,7 +64,7 @@ final class TcpSockets implements LoopHandler {
 
     @Override
     public void onReady(int operations) {
-        for (int i = 0; i < ACCEPT_BATCH && listener.isOpen(); i++) {
+        for (int i = 0; i < ACCEPT_BATCH && listener != null && listener.isOpen(); i++) {
             SocketChannel channel;
             try {
                 channel = listener.accept();
@@ -164,7 +164,7 @@ final class TcpSockets implements LoopHandler {
     void close() throws IOException {
         runner.loop().deadlines().remove(alarm);
         for (Connection connection : new ArrayList<>(connections.values())) connection.abandon();
-        listener.close();
+        if (listener != null) listener.close();
     }
 
     static void closeQuietly(SocketChannel channel) {

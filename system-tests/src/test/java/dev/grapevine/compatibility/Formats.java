@@ -7,7 +7,6 @@ import dev.grapevine.coordination.engine.JobRecord;
 import dev.grapevine.coordination.engine.Register;
 import dev.grapevine.management.ManagementCodec;
 import dev.grapevine.management.ManagementRequest;
-import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.testkit.SimulatedCluster;
 import dev.grapevine.wire.Encodable;
@@ -72,7 +71,7 @@ final class Formats {
             NODE.peek(packet(Integer.parseInt(format), bytes), messages::add);
             return messages.getFirst();
         }
-        if (format.equals("report")) return InspectionReport.decode(bytes);
+
         String[] parts = format.split("/");
         if (parts.length == 2)
             return ManagementCodec.decodeResponse(

@@ -1,9 +1,9 @@
 package dev.grapevine.compatibility;
 
 import dev.grapevine.coordination.engine.Register;
+import dev.grapevine.core.Address;
 import dev.grapevine.management.Key;
 import dev.grapevine.management.ManagementCodec;
-import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.MalformedPacketException;
@@ -53,7 +53,7 @@ final class MessageSampler {
             sampler.search(format, format.equals("frame") ? -frame.length : 0);
         for (Class<?> requests : Formats.REQUESTS)
             Formats.cases(requests).forEach(type -> sampler.addExchange(requests.getSimpleName(), type));
-        sampler.add("report", ((InspectionReport) sampler.create(InspectionReport.class)).encode());
+
         return sampler.lines;
     }
 
@@ -142,6 +142,7 @@ final class MessageSampler {
         Class<?> plain = (Class<?>) type;
         int number = random.nextInt(1, 1000);
         if (plain == Key.class) return Key.of(RecordedPacket.KEY);
+        if (plain == Address.class) return Address.loopback(number);
         if (plain == String.class) return "s" + number;
         if (plain == boolean.class) return number % 2 == 0;
         if (plain == int.class) return number;
@@ -154,7 +155,8 @@ final class MessageSampler {
                     Stream.of(components).map(RecordComponent::getType).toArray(Class<?>[]::new));
             constructor.setAccessible(true);
             return constructor.newInstance(Stream.of(components)
-                    .map(component -> create(component.getGenericType()))
+                    .map(component ->
+                            component.getName().equals("maxPacketBytes") ? 1400 : create(component.getGenericType()))
                     .toArray());
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(e);

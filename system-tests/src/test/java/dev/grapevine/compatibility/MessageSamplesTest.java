@@ -36,9 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MessageSamplesTest {
     /** These are read as other types or never sent, except for the handshake, which {@link RecordedPacketsTest} has. */
     private static final Set<String> WITHOUT_SAMPLE = Set.of(
-            "dev.grapevine.stack.Inspection$Response",
             "dev.grapevine.state.StateMessage$Encoded",
-            "dev.grapevine.transport.engine.Admission",
             "dev.grapevine.transport.engine.Encoded",
             "dev.grapevine.transport.engine.TypedMessage",
             "dev.grapevine.wire.Handshake");
@@ -120,7 +118,6 @@ class MessageSamplesTest {
     @CsvSource({
         "19, 00",
         "22, 7f",
-        "23, 000000007f",
         "32, 7f",
         "33, 7f",
         "33, 077f",

@@ -187,7 +187,7 @@ class ArchitectureTest {
 
     @Test
     void packagesHaveNoCycles() {
-        slices().matching("dev.grapevine.(**)")
+        slices().matching("dev.(**)")
                 .should()
                 .beFreeOfCycles()
                 // Main registers every command, and the commands end with its exit codes.

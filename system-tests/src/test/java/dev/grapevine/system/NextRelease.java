@@ -79,7 +79,7 @@ final class NextRelease {
                 "{ $0 transport.send(to.address(), 47, new SyncMessage.New(), Delivery.DIRECT); }");
         edit(
                 "stack/NodeMachine",
-                "case Diagnosis message ->",
+                "case ManagementMessage message ->",
                 "case SyncMessage.New message -> Added.print(\"found sync-message\"); $0");
 
         edit(

@@ -1,6 +1,7 @@
 package dev.grapevine.cli.doctor;
 
-import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.inspect.node.Attempt;
+import dev.grapevine.management.IdentityReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -12,11 +13,11 @@ final class ClockOffset {
     private ClockOffset() {}
 
     /** @param samples requests that were answered with an identity */
-    static Finding judge(List<Attempt> samples) {
-        Attempt best = samples.stream()
+    static Finding judge(List<Attempt<IdentityReport>> samples) {
+        Attempt<IdentityReport> best = samples.stream()
                 .min(Comparator.comparingLong(Attempt::elapsedMillis))
                 .orElse(null);
-        Diagnosis.Identity identity = best == null ? null : best.identity();
+        IdentityReport identity = best == null ? null : best.report();
         if (best == null || identity == null) return Finding.unknown("clock", "the member has stopped responding");
         long offsetMillis = identity.epochMillis() - best.sentMillis() - best.elapsedMillis() / 2;
         long errorMillis = best.elapsedMillis() / 2 + 2; // both clocks are read in whole milliseconds

@@ -4,7 +4,8 @@ import dev.grapevine.cli.output.CertificateOptions;
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.core.Address;
-import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.inspect.node.ClientTransport;
+import dev.grapevine.management.IdentityReport;
 import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
@@ -77,7 +78,7 @@ public final class DoctorCommand implements Callable<Integer> {
         output.checkRange("--port", port, 0, 65_535);
         InetSocketAddress name = output.unresolvedAddress(target, DEFAULT_PORT);
         if (name.getPort() == 0) throw output.usageError(target + " is not an address like 10.0.0.5:" + DEFAULT_PORT);
-        Client.Settings settings = new Client.Settings(cluster, keyring(), certificates.load(output), port);
+        ClientTransport.Settings settings = new ClientTransport.Settings(cluster, keyring(), certificates.load(output));
         DoctorResult result = diagnose(name, settings);
         return output.show(result, result.page(), result.healthy());
     }
@@ -94,7 +95,7 @@ public final class DoctorCommand implements Callable<Integer> {
         });
     }
 
-    private DoctorResult diagnose(InetSocketAddress name, Client.Settings settings)
+    private DoctorResult diagnose(InetSocketAddress name, ClientTransport.Settings settings)
             throws IOException, InterruptedException {
         List<Address> addresses;
         try {
@@ -105,11 +106,11 @@ public final class DoctorCommand implements Callable<Integer> {
             return unresolved("no answer for " + name.getHostString() + " within " + RESOLVE_SECONDS + " s");
         }
         Contact contact = firstContact(addresses, settings);
-        Examination examination = new Examination(settings, contact);
+        Examination examination = new Examination(settings, port, contact);
         examination.run(maxPeers, output);
         List<Finding> findings = new ArrayList<>(List.of(resolved(name, addresses, contact)));
         findings.addAll(examination.findings());
-        Diagnosis.Identity identity = contact.identity();
+        IdentityReport identity = contact.identity();
         PeerFindings peers = examination.peers();
         return new DoctorResult(
                 target,
@@ -132,10 +133,10 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     /** Returns the contact with the first address that answers, or with the first of all if none does. */
-    private static Contact firstContact(List<Address> addresses, Client.Settings settings) throws IOException {
+    private static Contact firstContact(List<Address> addresses, ClientTransport.Settings settings) throws IOException {
         List<Contact> silent = new ArrayList<>();
         for (Address address : addresses.subList(0, Math.min(MAX_ADDRESSES, addresses.size()))) {
-            try (Client client = new Client(settings, 0, TransportSettings.DEFAULT)) {
+            try (ClientTransport client = ClientTransport.listening(settings, 0, TransportSettings.DEFAULT)) {
                 Contact contact = Contact.with(address, client);
                 if (contact.hasBytes()) return contact;
                 silent.add(contact);

@@ -3,7 +3,10 @@ package dev.grapevine.cli.doctor;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.core.Address;
-import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.inspect.node.ClientTransport;
+import dev.grapevine.management.IdentityReport;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.PeersReport;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
@@ -38,12 +41,15 @@ final class Examination {
 
     private static final int CLOCK_SAMPLES = 4;
 
-    private final Client.Settings settings;
+    private final ClientTransport.Settings settings;
+    private final int port;
     private final Contact contact;
     private final List<Finding> findings = new ArrayList<>();
     private @Nullable PeerFindings peers;
 
-    Examination(Client.Settings settings, Contact contact) {
+    /** @param port the local port that the member tries to reach; 0 for any */
+    Examination(ClientTransport.Settings settings, int port, Contact contact) {
+        this.port = port;
         this.settings = settings;
         this.contact = contact;
     }
@@ -63,16 +69,16 @@ final class Examination {
                 identityFindings.key(),
                 identityFindings.tls(),
                 identityFindings.version()));
-        Diagnosis.Identity identity = contact.identity();
-        TransportSettings transport = identity == null ? TransportSettings.DEFAULT : identity.transport();
-        boolean usesUdp = transport.mode() != TransportMode.TCP;
+        IdentityReport identity = contact.identity();
+        int maxPacketBytes = identity == null ? TransportSettings.DEFAULT.maxPacketBytes() : identity.maxPacketBytes();
+        boolean usesUdp = identity == null || identity.mode() != TransportMode.TCP;
         if (usesUdp) findings.add(PathFindings.udp(contact));
         else
             for (String check : List.of("udp", "mtu", "udp-back", "mtu-back"))
                 findings.add(Finding.skipped(check, "the member has transport=tcp"));
         if (!contact.hasResponse()) return;
-        try (Client client =
-                new Client(settings, 0, TransportSettings.DEFAULT.withMaxPacketBytes(transport.maxPacketBytes()))) {
+        try (ClientTransport client =
+                ClientTransport.listening(settings, 0, TransportSettings.DEFAULT.withMaxPacketBytes(maxPacketBytes))) {
             CompletableFuture<PathStatus> path = contact.needsTcp() ? null : client.checkPath(contact.address());
             if (identity != null) {
                 MemberSession session = new MemberSession(client, contact);
@@ -85,9 +91,9 @@ final class Examination {
         }
     }
 
-    private void checkBack(MemberSession session, Diagnosis.Identity identity, boolean usesUdp)
+    private void checkBack(MemberSession session, IdentityReport identity, boolean usesUdp)
             throws IOException, InterruptedException {
-        boolean isFirstStage = identity.transport().encryption() == EncryptionMode.ACCEPT;
+        boolean isFirstStage = identity.encryption() == EncryptionMode.ACCEPT;
         boolean probesWithTls = identity.hasTls() && !isFirstStage;
         boolean probesWithKey = identity.hasKey() && identity.hasTls() == isFirstStage;
         if (probesWithTls && settings.tls() == null || probesWithKey && settings.keys() == null) {
@@ -100,8 +106,10 @@ final class Examination {
         }
         PathStatus path;
         // A port that has sent nothing, or a stateful firewall would take the member's probes for replies.
-        try (Client listener =
-                new Client(settings, settings.port(), identity.transport().withMode(TransportMode.AUTO))) {
+        try (ClientTransport listener = ClientTransport.listening(
+                settings,
+                port,
+                new TransportSettings(TransportMode.AUTO, identity.maxPacketBytes(), identity.encryption(), null))) {
             path = session.checkBack(listener.port());
         }
         if (path == null) return;
@@ -122,7 +130,7 @@ final class Examination {
                     blocked.check(),
                     "a NAT or proxy hides this host, which appears as "
                             + path.address().host());
-        if (settings.port() != 0) return blocked;
+        if (port != 0) return blocked;
         return Finding.degraded(
                 blocked.check(),
                 String.valueOf(blocked.cause()),
@@ -136,20 +144,20 @@ final class Examination {
     }
 
     private static Finding clock(MemberSession session) {
-        return ClockOffset.judge(Stream.generate(() -> session.ask(new Diagnosis.Identify()))
+        return ClockOffset.judge(Stream.generate(() -> session.ask(new ManagementRequest.Identify()))
                 .limit(CLOCK_SAMPLES)
-                .takeWhile(attempt -> attempt.identity() != null)
+                .takeWhile(attempt -> attempt.report() != null)
                 .toList());
     }
 
-    private Finding advertisedAddress(Client client, Diagnosis.Identity identity) {
+    private Finding advertisedAddress(ClientTransport client, IdentityReport identity) {
         String check = "advertised-address";
         String remedy = "Set advertise to the address at which the other members reach this one";
         if (identity.advertised().contains(contact.address()))
             return Finding.ok(check, contact.address().toString());
         for (Address advertised : identity.advertised()) {
             Contact other = Contact.with(advertised, client);
-            Diagnosis.Identity there = other.identity();
+            IdentityReport there = other.identity();
             if (there != null && there.name().equals(identity.name()) && there.generation() == identity.generation())
                 return Finding.ok(check, advertised + " leads to the same process");
             if (other.hasBytes())
@@ -171,7 +179,7 @@ final class Examination {
                 remedy + ", unless this host is outside their network");
     }
 
-    private void checkPeers(MemberSession session, Diagnosis.Identity identity, int maxPeers, Output output)
+    private void checkPeers(MemberSession session, IdentityReport identity, int maxPeers, Output output)
             throws InterruptedException {
         if (identity.hasNameConflict()) {
             findings.add(Finding.failed(
@@ -189,11 +197,11 @@ final class Examination {
                     "Run doctor from its host to a seed"));
             return;
         }
-        List<Diagnosis.Peer> all = session.listPeers();
+        List<PeersReport.Peer> all = session.listPeers();
         if (all == null) return;
-        List<Diagnosis.Peer> chosen = PeerFindings.choose(all, maxPeers);
+        List<PeersReport.Peer> chosen = PeerFindings.choose(all, maxPeers);
         try (Progress progress = output.progress("peers", chosen.size()).withLogLines()) {
-            List<String> names = chosen.stream().map(Diagnosis.Peer::name).toList();
+            List<String> names = chosen.stream().map(PeersReport.Peer::name).toList();
             peers = new PeerFindings(all.size(), chosen, session.checkPeers(names, progress::stepTo));
             findings.addAll(peers.findings());
         }

@@ -2,8 +2,9 @@ package dev.grapevine.cli.doctor;
 
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.inspect.node.ClientTransport;
 import dev.grapevine.internal.Version;
-import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.management.IdentityReport;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.time.Instant;
@@ -12,9 +13,9 @@ import java.util.Locale;
 /** Judges cluster name, key and version. A packet's header is checked for version, cluster and key, in that order. */
 final class IdentityFindings {
     private final Contact contact;
-    private final Client.Settings settings;
+    private final ClientTransport.Settings settings;
 
-    IdentityFindings(Contact contact, Client.Settings settings) {
+    IdentityFindings(Contact contact, ClientTransport.Settings settings) {
         this.contact = contact;
         this.settings = settings;
     }
@@ -44,7 +45,7 @@ final class IdentityFindings {
     }
 
     /** @param sentence a cause, a colon and a remedy */
-    static Finding refused(String sentence, Client.Settings settings) {
+    static Finding refused(String sentence, ClientTransport.Settings settings) {
         if (settings.tls() == null)
             return Finding.failed(
                     "tls", "tls-required", "the member requires TLS", "Pass --tls-ca, --tls-cert and --tls-key");
@@ -55,7 +56,7 @@ final class IdentityFindings {
 
     Finding tls() {
         if (settings.tls() == null) {
-            Diagnosis.Identity identity = contact.identity();
+            IdentityReport identity = contact.identity();
             return identity == null || identity.hasTls()
                     ? Finding.unknown("tls", "no certificate was given here")
                     : Finding.ok("tls", "none; the member has no certificate");
@@ -81,10 +82,10 @@ final class IdentityFindings {
                             "Give it the cluster's key, or run without " + KeyOptions.VARIABLE + " and --key-file");
         if (hasWrongKey()) return Finding.failed("key", "wrong-key", "the member does not have this key", setKey);
         if (!contact.hasResponse()) return Finding.unknown("key", "no member of this cluster has responded");
-        Diagnosis.Identity identity = contact.identity();
+        IdentityReport identity = contact.identity();
         if (identity == null) return Finding.ok("key", settings.keys() == null ? "plaintext is accepted" : "accepted");
         if (!identity.hasKey()) return Finding.ok("key", "none; the member is not encrypted");
-        EncryptionMode mode = identity.transport().encryption();
+        EncryptionMode mode = identity.encryption();
         String suffix = "; encryption-mode is " + mode.name().toLowerCase(Locale.ROOT);
         return settings.keys() == null
                 ? Finding.unknown("key", "the member has one, but none was given here" + suffix)
@@ -92,7 +93,7 @@ final class IdentityFindings {
     }
 
     Finding version() {
-        Diagnosis.Identity identity = contact.identity();
+        IdentityReport identity = contact.identity();
         if (identity != null) {
             String own = Version.current();
             return Finding.ok(

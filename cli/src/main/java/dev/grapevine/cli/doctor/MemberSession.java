@@ -1,6 +1,10 @@
 package dev.grapevine.cli.doctor;
 
-import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.inspect.node.Attempt;
+import dev.grapevine.inspect.node.ClientTransport;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.PathsReport;
+import dev.grapevine.management.PeersReport;
 import dev.grapevine.transport.PathStatus;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -19,16 +23,16 @@ final class MemberSession {
     private static final long MAX_STALL_NANOS = 15_000_000_000L; // a check with the wan profile takes up to 8 s
     private static final int MAX_PEERS = 1_000_000;
 
-    private final Client client;
+    private final ClientTransport client;
     private final Contact contact;
     private final int run = new SecureRandom().nextInt();
 
-    MemberSession(Client client, Contact contact) {
+    MemberSession(ClientTransport client, Contact contact) {
         this.client = client;
         this.contact = contact;
     }
 
-    Attempt ask(Diagnosis.Request request) {
+    <R extends Record> Attempt<R> ask(ManagementRequest.Diagnostic<R> request) {
         return client.ask(contact.address(), request, contact.needsTcp()).join();
     }
 
@@ -37,8 +41,10 @@ final class MemberSession {
     PathStatus checkBack(int port) throws InterruptedException {
         long startNanos = System.nanoTime();
         while (System.nanoTime() - startNanos < MAX_STALL_NANOS) {
-            if (!(ask(new Diagnosis.CheckBack(run, port)).response() instanceof Diagnosis.Paths finished)) return null;
-            if (!finished.paths().isEmpty()) return finished.paths().getFirst();
+            PathsReport finished =
+                    ask(new ManagementRequest.CheckBack(run, port)).report();
+            if (finished == null) return null;
+            if (!finished.paths().isEmpty()) return finished.paths().getFirst().status();
             Thread.sleep(POLL_INTERVAL);
         }
         return null;
@@ -46,11 +52,12 @@ final class MemberSession {
 
     /** Returns the member's peers; null if it stops responding. */
     @Nullable
-    List<Diagnosis.Peer> listPeers() {
-        Map<String, Diagnosis.Peer> peers = new LinkedHashMap<>();
+    List<PeersReport.Peer> listPeers() {
+        Map<String, PeersReport.Peer> peers = new LinkedHashMap<>();
         for (int offset = 0; peers.size() < MAX_PEERS; ) {
-            if (!(ask(new Diagnosis.ListPeers(offset)).response() instanceof Diagnosis.Peers page)) return null;
-            for (Diagnosis.Peer peer : page.peers()) peers.put(peer.name(), peer);
+            PeersReport page = ask(new ManagementRequest.ListPeers(offset)).report();
+            if (page == null) return null;
+            for (PeersReport.Peer peer : page.peers()) peers.put(peer.name(), peer);
             if (page.nextOffset() <= offset) return List.copyOf(peers.values());
             offset = page.nextOffset();
         }
@@ -63,11 +70,12 @@ final class MemberSession {
         List<String> remaining = new ArrayList<>(names);
         long progressNanos = System.nanoTime();
         while (!remaining.isEmpty() && System.nanoTime() - progressNanos < MAX_STALL_NANOS) {
-            if (!(ask(new Diagnosis.CheckPeers(run, window(remaining))).response() instanceof Diagnosis.Paths finished))
-                break;
+            PathsReport finished = ask(new ManagementRequest.CheckPeers(run, window(remaining)))
+                    .report();
+            if (finished == null) break;
             int before = paths.size();
-            for (PathStatus path : finished.paths())
-                if (remaining.remove(path.member())) paths.put(path.member(), path);
+            for (PathsReport.CheckedPath path : finished.paths())
+                if (remaining.remove(path.member())) paths.put(path.member(), path.status());
             progress.accept(paths.size());
             if (paths.size() > before) progressNanos = System.nanoTime();
             else Thread.sleep(POLL_INTERVAL);
@@ -78,9 +86,9 @@ final class MemberSession {
     /** Returns the first names that fit in one request. */
     private static List<String> window(List<String> names) {
         int count = 0;
-        for (int bytes = 0; count < Math.min(names.size(), Diagnosis.MAX_CHECKED_PEERS); count++) {
+        for (int bytes = 0; count < Math.min(names.size(), ManagementRequest.CheckPeers.MAX_NAMES); count++) {
             bytes += 2 + names.get(count).getBytes(StandardCharsets.UTF_8).length;
-            if (bytes > Diagnosis.MAX_DATAGRAM_ITEM_BYTES) break;
+            if (bytes > ManagementRequest.Diagnostic.MAX_DATAGRAM_ITEM_BYTES) break;
         }
         return List.copyOf(names.subList(0, count));
     }

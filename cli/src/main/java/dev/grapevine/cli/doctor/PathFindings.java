@@ -2,6 +2,8 @@ package dev.grapevine.cli.doctor;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
+import dev.grapevine.inspect.node.Attempt;
+import dev.grapevine.management.IdentityReport;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +27,7 @@ final class PathFindings {
 
     /** Judges TCP from this host. */
     static Finding tcp(Contact contact) {
-        Attempt tcp = contact.tcp();
+        Attempt<IdentityReport> tcp = contact.tcp();
         if (tcp.hasBytes()) return Finding.ok("tcp", contact.address() + " answers");
         String symptom = tcp.isConnected()
                 ? "accepts connections but does not answer, like a proxy without a backend or a stalled process"

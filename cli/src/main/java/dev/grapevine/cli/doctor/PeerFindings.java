@@ -1,8 +1,8 @@
 package dev.grapevine.cli.doctor;
 
 import dev.grapevine.cli.doctor.DoctorResult.PeerPath;
+import dev.grapevine.management.PeersReport;
 import dev.grapevine.membership.Status;
-import dev.grapevine.stack.Diagnosis;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import java.util.ArrayList;
@@ -20,9 +20,9 @@ final class PeerFindings {
     private int unchecked;
 
     /** @param results by name; those of {@code chosen} that were checked */
-    PeerFindings(int known, List<Diagnosis.Peer> chosen, Map<String, PathStatus> results) {
+    PeerFindings(int known, List<PeersReport.Peer> chosen, Map<String, PathStatus> results) {
         this.known = known;
-        for (Diagnosis.Peer peer : chosen) {
+        for (PeersReport.Peer peer : chosen) {
             PathStatus path = results.get(peer.name());
             if (path == null) unchecked++;
             else add(peer, path);
@@ -30,17 +30,17 @@ final class PeerFindings {
     }
 
     /** Returns up to {@code limit} peers, by name: first the suspect or degraded ones, then a random sample. */
-    static List<Diagnosis.Peer> choose(List<Diagnosis.Peer> peers, int limit) {
-        List<Diagnosis.Peer> shuffled = new ArrayList<>(peers);
+    static List<PeersReport.Peer> choose(List<PeersReport.Peer> peers, int limit) {
+        List<PeersReport.Peer> shuffled = new ArrayList<>(peers);
         Collections.shuffle(shuffled);
         return shuffled.stream()
                 .sorted(Comparator.comparing(peer -> peer.status() == Status.ALIVE && !peer.isDegraded()))
                 .limit(limit)
-                .sorted(Comparator.comparing(Diagnosis.Peer::name))
+                .sorted(Comparator.comparing(PeersReport.Peer::name))
                 .toList();
     }
 
-    private void add(Diagnosis.Peer peer, PathStatus path) {
+    private void add(PeersReport.Peer peer, PathStatus path) {
         paths.add(new PeerPath(
                 peer.name(),
                 peer.address().toString(),
@@ -53,7 +53,7 @@ final class PeerFindings {
         for (Finding finding : judge(peer, path)) problems.add(finding.about(peer.name()));
     }
 
-    private static List<Finding> judge(Diagnosis.Peer peer, PathStatus path) {
+    private static List<Finding> judge(PeersReport.Peer peer, PathStatus path) {
         boolean answers = path.udp() == Reachability.WORKS || path.tcp() == Reachability.WORKS;
         if (peer.status() == Status.FAILED)
             return List.of(Finding.failed(

@@ -2,12 +2,14 @@ package dev.grapevine.cli.manage;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.OverviewReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -27,17 +29,36 @@ public final class MembersCommand implements Callable<Integer> {
     @Mixin
     private Output output = new Output();
 
+    /** The {@code --json} document; {@code nameConflict} is null if there is none. */
+    record Document(
+            String node,
+            String address,
+            @Nullable String nameConflict,
+            int memberCount,
+            List<OverviewReport.MemberInfo> members,
+            Map<String, Long> metrics) {}
+
+    static Document document(OverviewReport report) {
+        return new Document(
+                report.node(),
+                report.address(),
+                report.nameConflict().isEmpty() ? null : report.nameConflict(),
+                report.memberCount(),
+                report.members(),
+                report.metrics());
+    }
+
     @Override
     public Integer call() throws IOException {
-        InspectionReport report = target.fetchReport("", output);
+        OverviewReport report = target.ask(new ManagementRequest.Overview(""), output);
         Page page = page(report).table("Members", List.of("name", "status", "address", "tags", "why"), rows(report));
         int missing = report.memberCount() - report.members().size();
         if (missing > 0) page.text("... and " + missing + " more (response truncated)");
-        return output.show(report, page, true);
+        return output.show(document(report), page, true);
     }
 
     /** Returns a page whose title names the responding node, and that reports a name conflict if there is one. */
-    static Page page(InspectionReport report) {
+    static Page page(OverviewReport report) {
         Map<String, Long> counters = report.metrics();
         Page page = new Page(report.node() + " at " + report.address() + " knows " + report.memberCount()
                 + (report.memberCount() == 1 ? " member: " : " members: ")
@@ -46,12 +67,12 @@ public final class MembersCommand implements Callable<Integer> {
                         .map(counter ->
                                 counter.getValue() + " " + counter.getKey().substring("members_".length()))
                         .collect(Collectors.joining(", ")));
-        return report.nameConflict() == null
+        return report.nameConflict().isEmpty()
                 ? page
                 : page.outcome(false, "Excluded from the cluster: " + report.nameConflict());
     }
 
-    private static List<List<String>> rows(InspectionReport report) {
+    private static List<List<String>> rows(OverviewReport report) {
         return report.members().stream()
                 .map(member -> List.of(
                         member.name(),

@@ -9,7 +9,6 @@ import dev.grapevine.management.Key;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.runtime.TlsCredentials;
-import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,16 +42,7 @@ final class TargetNode implements Credentials {
         return new NodeClient(hostAndPort, cluster, this);
     }
 
-    /** See {@link NodeClient#fetchReport}. An address or credentials that cannot be used are a usage error. */
-    InspectionReport fetchReport(String member, Output output) throws IOException {
-        try {
-            return client().fetchReport(member);
-        } catch (IllegalArgumentException e) {
-            throw output.usageError(e.getMessage());
-        }
-    }
-
-    /** Sends one request. An invalid one is a usage error too. */
+    /** Sends one request. An invalid one is a usage error, like an address or credentials that cannot be used. */
     <R extends Record> R ask(ManagementRequest<R> request, Output output) {
         try {
             return output.validated(() -> client().ask(request));

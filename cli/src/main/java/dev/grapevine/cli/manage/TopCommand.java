@@ -4,7 +4,8 @@ import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.PollOptions;
-import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.OverviewReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -46,7 +47,7 @@ public final class TopCommand implements Callable<Integer> {
     }
 
     private void poll() throws IOException {
-        InspectionReport report = target.fetchReport(node, output);
+        OverviewReport report = target.ask(new ManagementRequest.Overview(node), output);
         node = report.node(); // later polls request only this member, not the whole list
         long now = System.nanoTime();
         double seconds = (now - previousNanos) / 1e9;
@@ -62,6 +63,6 @@ public final class TopCommand implements Callable<Integer> {
         previous = report.metrics();
         previousNanos = now;
         if (!polling.isOnce()) output.clear();
-        output.show(report, MembersCommand.page(report).records("Metrics", rows), true);
+        output.show(MembersCommand.document(report), MembersCommand.page(report).records("Metrics", rows), true);
     }
 }

@@ -6,7 +6,8 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.PollOptions;
 import dev.grapevine.inspect.node.MemberChange;
-import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.OverviewReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ public final class WatchCommand implements Callable<Integer> {
     private Output output = new Output();
 
     private final List<MemberChange> changes = new ArrayList<>();
-    private @Nullable InspectionReport previous;
+    private @Nullable OverviewReport previous;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -44,7 +45,7 @@ public final class WatchCommand implements Callable<Integer> {
     }
 
     private void poll() throws IOException {
-        InspectionReport report = target.fetchReport("", output);
+        OverviewReport report = target.ask(new ManagementRequest.Overview(""), output);
         if (previous == null)
             output.printLine(
                     report.node() + " knows " + Numbers.count(report.memberCount(), "member") + "; changes follow");

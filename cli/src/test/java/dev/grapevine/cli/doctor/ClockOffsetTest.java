@@ -3,8 +3,10 @@ package dev.grapevine.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.stack.Diagnosis;
-import dev.grapevine.transport.engine.TransportSettings;
+import dev.grapevine.inspect.node.Attempt;
+import dev.grapevine.management.IdentityReport;
+import dev.grapevine.transport.EncryptionMode;
+import dev.grapevine.transport.TransportMode;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,20 +20,22 @@ class ClockOffsetTest {
         assertThat(finding.detail()).contains(offsetMillis + " ms from");
     }
 
-    private static Attempt sample(long offsetMillis, long roundTripMillis) {
+    private static Attempt<IdentityReport> sample(long offsetMillis, long roundTripMillis) {
         long sentMillis = 1_000_000;
-        Diagnosis.Identity identity = new Diagnosis.Identity(
+        IdentityReport identity = new IdentityReport(
                 "a",
                 1,
                 List.of(),
                 Address.loopback(1),
                 "",
                 sentMillis + roundTripMillis / 2 + offsetMillis,
-                TransportSettings.DEFAULT,
+                TransportMode.AUTO,
+                1400,
+                EncryptionMode.REQUIRE,
                 false,
                 false,
                 false,
                 false);
-        return new Attempt(identity, false, true, null, null, sentMillis, roundTripMillis);
+        return new Attempt<>(identity, null, false, true, null, null, sentMillis, roundTripMillis);
     }
 }

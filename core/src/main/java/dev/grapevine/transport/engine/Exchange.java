@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 
 /** A connection of its own for one request and its reply. How it fails is evidence about the peer. */
 final class Exchange implements Stream.Handler {
-    private static final long TIMEOUT_NANOS = 15_000_000_000L; // since the last bytes
+    /** How long a member waits for the next bytes. */
+    static final long SILENCE_NANOS = 15_000_000_000L;
 
     private final TransportContext context;
     private final Streams streams;
@@ -14,6 +15,7 @@ final class Exchange implements Stream.Handler {
     private final int id;
     private final TypedMessage request;
     private final Runnable onReply;
+    private long silenceNanos;
     private long activeNanos;
     private boolean hasReply;
 
@@ -27,9 +29,10 @@ final class Exchange implements Stream.Handler {
         this.request = request;
     }
 
-    void open(Address to, int receiverTag, long connectTimeoutNanos) {
+    void open(Address to, int receiverTag, long connectTimeoutNanos, long silenceNanos) {
+        this.silenceNanos = silenceNanos;
         activeNanos = context.nowNanos;
-        streams.setDeadline(streams.open(to, receiverTag, connectTimeoutNanos, this), activeNanos + TIMEOUT_NANOS);
+        streams.setDeadline(streams.open(to, receiverTag, connectTimeoutNanos, this), activeNanos + silenceNanos);
     }
 
     @Override
@@ -62,8 +65,8 @@ final class Exchange implements Stream.Handler {
 
     @Override
     public void onDeadline(Stream stream) {
-        if (context.nowNanos - activeNanos >= TIMEOUT_NANOS) streams.finish(stream.id);
-        else streams.setDeadline(stream, activeNanos + TIMEOUT_NANOS);
+        if (context.nowNanos - activeNanos >= silenceNanos) streams.finish(stream.id);
+        else streams.setDeadline(stream, activeNanos + silenceNanos);
     }
 
     @Override

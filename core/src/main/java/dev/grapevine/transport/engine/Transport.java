@@ -301,7 +301,7 @@ public final class Transport {
         if (overTcp || !context.usesUdp()) {
             Runnable onReply = context.settings.dialsTls() ? () -> {} : paths::onJoinedOverTcp; // UDP was not tried
             new Exchange(context, streams, inbox, -1, request, onReply)
-                    .open(to, 0, PooledConnection.CONNECT_TIMEOUTS * context.timeoutNanos);
+                    .open(to, 0, PooledConnection.CONNECT_TIMEOUTS * context.timeoutNanos, Exchange.SILENCE_NANOS);
         } else {
             writer.flush();
             context.count(request);
@@ -315,8 +315,13 @@ public final class Transport {
      * @param id {@code >= 0}; for {@link TransportHost#onExchangeAccepted} and {@link TransportHost#onExchangeFailed}
      */
     public void exchange(Address to, int id, TypedMessage request, long connectTimeoutNanos) {
+        exchange(to, id, request, connectTimeoutNanos, Exchange.SILENCE_NANOS);
+    }
+
+    /** An exchange that fails when no bytes have arrived for {@code silenceNanos}. */
+    public void exchange(Address to, int id, TypedMessage request, long connectTimeoutNanos, long silenceNanos) {
         new Exchange(context, streams, inbox, id, request, () -> {})
-                .open(to, context.host.receiverTag(to), connectTimeoutNanos);
+                .open(to, context.host.receiverTag(to), connectTimeoutNanos, silenceNanos);
     }
 
     /** Replies on a {@link Source#exchange}, if it is still open. */

@@ -1,7 +1,7 @@
 package dev.grapevine.inspect.node;
 
-import dev.grapevine.stack.InspectionReport;
-import dev.grapevine.stack.InspectionReport.MemberInfo;
+import dev.grapevine.management.OverviewReport;
+import dev.grapevine.management.OverviewReport.MemberInfo;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record MemberChange(
         String time, String name, @Nullable String before, String status, String address, String why) {
     /** Returns the changes from one report to the next, with the current time. */
-    public static List<MemberChange> between(InspectionReport previous, InspectionReport current) {
+    public static List<MemberChange> between(OverviewReport previous, OverviewReport current) {
         String time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
         Map<String, MemberInfo> remaining = new LinkedHashMap<>();
         for (MemberInfo member : previous.members()) remaining.put(member.name(), member);

@@ -94,8 +94,8 @@ public final class RemoteCluster implements Management {
             latest = fetch(source);
             failure = null;
             return null;
-        } catch (UncheckedIOException | ManagementException | IllegalStateException | IllegalArgumentException e) {
-            // The last two: a member has disabled inspection, or a name has no address any more.
+        } catch (UncheckedIOException | ManagementException | IllegalArgumentException e) {
+            // The last one: a name has no address any more.
             return String.valueOf(e.getMessage());
         }
     }

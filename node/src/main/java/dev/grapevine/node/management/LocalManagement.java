@@ -21,6 +21,7 @@ import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.topic.PublishBuffer;
 import dev.grapevine.stack.NodeMachine;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -38,6 +39,7 @@ public final class LocalManagement {
 
     private final MemberList memberList;
     private final HealthMonitor health;
+    private final Supplier<Map<String, Long>> metrics;
     private final Supplier<? extends ServiceRegistry> services;
     private final ReplicatedState replicated;
     private final Address address;
@@ -56,6 +58,7 @@ public final class LocalManagement {
     public LocalManagement(
             MemberList memberList,
             HealthMonitor health,
+            Supplier<Map<String, Long>> metrics,
             Supplier<? extends ServiceRegistry> services,
             ReplicatedState replicated,
             NodeMachine machine,
@@ -68,6 +71,7 @@ public final class LocalManagement {
             boolean allowsWrites) {
         this.memberList = memberList;
         this.health = health;
+        this.metrics = metrics;
         this.services = services;
         this.replicated = replicated;
         this.allowsWrites = allowsWrites;
@@ -128,6 +132,7 @@ public final class LocalManagement {
         return switch (request) {
             case ManagementRequest.Health(boolean all) -> members.health(all);
             case ManagementRequest.Members(String status, Paging paging) -> members.list(status, paging);
+            case ManagementRequest.Overview(String member) -> members.overview(member, address, metrics.get());
             case ManagementRequest.Why(String member) -> members.why(member);
             case ManagementRequest.Rings(String ring, String key) -> rings.report(ring, key);
             case ManagementRequest.State(String prefix, Paging paging) -> state.collections(prefix, paging);
@@ -143,6 +148,8 @@ public final class LocalManagement {
                         paging);
             case ManagementRequest.Coordination list -> groups.report(list);
             case ManagementRequest.Keys() -> keys.list();
+            case ManagementRequest.Diagnostic<?> diagnostic ->
+                throw ManagementException.invalid("only a tool on the network can ask this");
             case ManagementRequest.Write write -> write(write, caller);
         };
     }

@@ -3,10 +3,12 @@ package dev.grapevine.node.management;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry;
+import dev.grapevine.core.Address;
 import dev.grapevine.management.CheckInfo;
 import dev.grapevine.management.HealthReport;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.MembersReport;
+import dev.grapevine.management.OverviewReport;
 import dev.grapevine.management.Paging;
 import dev.grapevine.management.WhyReport;
 import dev.grapevine.membership.Evidence;
@@ -27,6 +29,7 @@ import java.util.function.Supplier;
 /** Reports the health of members, and the evidence for their status. */
 final class MemberReports {
     static final String UNKNOWN = "unknown";
+    private static final int MAX_OVERVIEW_MEMBERS = 20_000; // about 5 MB
 
     /**
      * What one member knows about another.
@@ -98,6 +101,44 @@ final class MemberReports {
                 describe(services.get().nodeChecks(member.name())),
                 evidence.isEmpty() ? "" : evidence.getLast().describe(),
                 member.status() == Status.FAILED ? successors.getOrDefault(member.name(), "") : "");
+    }
+
+    OverviewReport overview(String memberName, Address bound, Map<String, Long> metrics) {
+        List<Member> all = memberList.all();
+        List<OverviewReport.MemberInfo> selected = all.stream()
+                .filter(member -> memberName.isEmpty() || member.name().equals(memberName))
+                .limit(MAX_OVERVIEW_MEMBERS)
+                .map(member -> summarize(member, !memberName.isEmpty()))
+                .toList();
+        String address = memberList
+                .find(memberList.self())
+                .map(Member::address)
+                .orElse(bound)
+                .toString();
+        return new OverviewReport(
+                memberList.self(),
+                address,
+                health.health()
+                        .reason(NodeHealth.Kind.NAME_CONFLICT)
+                        .map(NodeHealth.Reason::message)
+                        .orElse(""),
+                all.size(),
+                selected,
+                metrics);
+    }
+
+    private OverviewReport.MemberInfo summarize(Member member, boolean allEvidence) {
+        List<Evidence> evidence =
+                allEvidence || member.status() != Status.ALIVE ? memberList.why(member.name()) : List.of();
+        return new OverviewReport.MemberInfo(
+                member.name(),
+                label(member.status()),
+                member.address().toString(),
+                member.tags().asMap(),
+                evidence.stream()
+                        .skip(allEvidence ? 0 : Math.max(0, evidence.size() - 1))
+                        .map(Evidence::describe)
+                        .toList());
     }
 
     static List<CheckInfo> describe(List<Service.Check> checks) {

@@ -1,29 +1,18 @@
 package dev.grapevine.node.management;
 
-import dev.grapevine.NodeHealth;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.management.ManagementCodec;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest;
-import dev.grapevine.membership.Evidence;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
-import dev.grapevine.node.health.HealthMonitor;
-import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.tasks.KeyedExecutor;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.stack.Inspection;
-import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.NodeCommand;
-import dev.grapevine.stack.NodeEvent.InspectionRequested;
+import dev.grapevine.stack.NodeEvent.ManagementRequested;
 import dev.grapevine.stack.NodeSettings;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,14 +21,10 @@ import org.jspecify.annotations.Nullable;
  * Serves the requests of tools, and those that members send on their behalf, off the event loop. Requests of one kind run one at a time.
  * So a scan of the state delays no health check, and two members that ask each other cannot deadlock.
  */
-public final class InspectionHandler {
-    private static final int MAX_MEMBERS = 20_000; // per response; about 5 MB
-    private static final int MAX_QUEUED = 64;
-    private static final byte[] REJECTED = {};
+public final class ManagementHandler {
 
-    private final MemberList memberList;
-    private final HealthMonitor health;
-    private final Supplier<Map<String, Long>> metrics;
+    private static final int MAX_QUEUED = 64;
+
     private final Driver driver;
     private final KeyedExecutor executor;
     private final boolean allowed;
@@ -48,17 +33,8 @@ public final class InspectionHandler {
     private final AtomicInteger queuedOfTools = new AtomicInteger();
     private final AtomicInteger queuedOfPeers = new AtomicInteger();
 
-    public InspectionHandler(
-            MemberList memberList,
-            HealthMonitor health,
-            Supplier<Map<String, Long>> metrics,
-            Driver driver,
-            LocalManagement management,
-            NodeSettings settings,
-            boolean allowed) {
-        this.memberList = memberList;
-        this.health = health;
-        this.metrics = metrics;
+    public ManagementHandler(Driver driver, LocalManagement management, NodeSettings settings, boolean allowed) {
+
         this.driver = driver;
         this.executor = new KeyedExecutor(driver.executor());
         this.management = management;
@@ -67,28 +43,25 @@ public final class InspectionHandler {
     }
 
     /** Called on the event loop. */
-    public void onRequest(InspectionRequested event) {
-        byte[] request = event.request().management();
+    public void onRequest(ManagementRequested event) {
+        byte[] request = event.request().body();
         enqueue(queuedOfTools, "tool " + ManagementCodec.kindOf(request), () -> {
             byte[] response = !allowed
-                    ? REJECTED
-                    : request.length == 0
-                            ? report(event.request().member()).encode()
-                            : respond(() -> {
-                                ManagementRequest<?> decoded =
-                                        ManagementCodec.decodeRequest(ManagementRequest.class, request);
-                                return management
-                                        .as(callerOf(
-                                                event.from(), event.identity(), driver.address(), acceptsPlaintext))
-                                        .ask(decoded);
-                            });
-            driver.post(new NodeCommand.RespondToInspection(event.stream(), response));
+                    ? ManagementCodec.encodeDisabled()
+                    : respond(() -> {
+                        ManagementRequest<?> decoded = ManagementCodec.decodeRequest(ManagementRequest.class, request);
+                        return management
+                                .as(callerOf(event.from(), event.identity(), driver.address(), acceptsPlaintext))
+                                .ask(decoded);
+                    });
+            driver.post(new NodeCommand.RespondToTool(
+                    event.stream(), event.request().id(), response));
         });
     }
 
     /** Called on the event loop. */
     public void onPeerRequest(RequestReceived request) {
-        if (request.payload().length > Inspection.MAX_REQUEST_BYTES) return;
+        if (request.payload().length > ManagementCodec.MAX_REQUEST_BYTES) return;
         enqueue(queuedOfPeers, "peer " + ManagementCodec.kindOf(request.payload()), () -> {
             if (driver.machineNanos() >= request.deadlineNanos()) return;
             byte[] response = respond(() -> {
@@ -131,43 +104,5 @@ public final class InspectionHandler {
 
     private static String certificate(@Nullable PeerIdentity identity) {
         return identity == null ? "" : " (certificate " + identity.subject() + " " + identity.alternativeNames() + ")";
-    }
-
-    private InspectionReport report(String memberName) {
-        List<Member> all = memberList.all();
-        List<InspectionReport.MemberInfo> selected = all.stream()
-                .filter(member -> memberName.isEmpty() || member.name().equals(memberName))
-                .limit(MAX_MEMBERS)
-                .map(member -> describe(member, !memberName.isEmpty()))
-                .toList();
-        String address = memberList
-                .find(memberList.self())
-                .map(Member::address)
-                .orElse(driver.address())
-                .toString();
-        return new InspectionReport(
-                memberList.self(),
-                address,
-                health.health()
-                        .reason(NodeHealth.Kind.NAME_CONFLICT)
-                        .map(NodeHealth.Reason::message)
-                        .orElse(null),
-                all.size(),
-                selected,
-                metrics.get());
-    }
-
-    private InspectionReport.MemberInfo describe(Member member, boolean allEvidence) {
-        List<Evidence> evidence =
-                allEvidence || member.status() != Status.ALIVE ? memberList.why(member.name()) : List.of();
-        return new InspectionReport.MemberInfo(
-                member.name(),
-                member.status().name().toLowerCase(Locale.ROOT),
-                member.address().toString(),
-                member.tags().asMap(),
-                evidence.stream()
-                        .skip(allEvidence ? 0 : Math.max(0, evidence.size() - 1))
-                        .map(Evidence::describe)
-                        .toList());
     }
 }

@@ -8,17 +8,22 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
+import dev.grapevine.management.ManagementCodec;
+import dev.grapevine.management.ManagementMessage;
+import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.transport.engine.StreamSession;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A member must not become a tool against third parties, even in a plaintext cluster. */
-class DiagnosisServerTest {
+class ManagementServerTest {
     private static final Address CLIENT = address(99);
     private static final long STREAM = -1;
 
@@ -36,7 +41,48 @@ class DiagnosisServerTest {
     }
 
     private static TypedMessage checkBack(int port) {
-        return new TypedMessage(Diagnosis.TYPE, new Diagnosis(port, new Diagnosis.CheckBack(0, port)));
+        return request(port, new ManagementRequest.CheckBack(0, port));
+    }
+
+    private static TypedMessage request(int id, Object request) {
+        return new TypedMessage(
+                ManagementMessage.TYPE, new ManagementMessage(id, false, ManagementCodec.encodeRequest(request)));
+    }
+
+    private List<Effect> sendOverTcp(Object request) {
+        StreamSession session = new StreamSession(envelope, 1, 0);
+        handle(new Input.StreamAccepted(STREAM, CLIENT));
+        handle(new Input.StreamBytes(STREAM, session.clientHello(0)));
+        handle(new Input.StreamBytes(STREAM, session.encodeFrame(new Effects())));
+        return handle(new Input.StreamBytes(STREAM, session.encodeFrame(new Effects(), request(1, request))));
+    }
+
+    @Test
+    void aDiagnosticRequestNeedsNoOtherThread() {
+        allow();
+        assertThat(sendOverTcp(new ManagementRequest.Identify()))
+                .singleElement()
+                .isInstanceOf(Effect.WriteStream.class);
+    }
+
+    @Test
+    void anyOtherRequestIsLeftToTheNode() {
+        allow();
+        assertThat(sendOverTcp(new ManagementRequest.Health(false)))
+                .singleElement()
+                .matches(effect -> effect instanceof Effect.Publish(NodeEvent.ManagementRequested event)
+                        && event.from().equals(CLIENT));
+    }
+
+    @Test
+    void aRequestForTooManyChecksIsABadPacket() {
+        record CheckPeers(int run, List<String> names) {}
+        allow();
+
+        List<Effect> effects = sendOverTcp(new CheckPeers(0, Collections.nCopies(17, "a")));
+
+        assertThat(effects).contains(new Effect.CloseStream(STREAM)).noneMatch(Effect.WriteStream.class::isInstance);
+        assertThat(node.badPackets(MalformedPacketException.Reason.BAD_VALUE)).isOne();
     }
 
     /** Requests checks of the ports from 1 on, and returns the addresses to which the node then connects. */

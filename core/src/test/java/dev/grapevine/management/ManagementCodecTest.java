@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.management.ManagementRequest.Delete;
 import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.ManagementRequest.Rings;
 import dev.grapevine.management.ManagementRequest.Selection;
 import dev.grapevine.management.ManagementRequest.State;
 import dev.grapevine.management.RingsReport.RingInfo;
-import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.membership.Status;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -39,10 +40,8 @@ class ManagementCodecTest {
     @Test
     void anOlderMemberIsNamedAsSuch() {
         record Later() {}
-        byte[] memberList = new InspectionReport("a", "", null, 0, List.of(), Map.of()).encode();
+
         assertThatThrownBy(() -> decode(ManagementCodec.encodeRequest(new Later())))
-                .hasMessageContaining("too old");
-        assertThatThrownBy(() -> ManagementCodec.decodeResponse(DELETE, memberList))
                 .hasMessageContaining("too old");
     }
 
@@ -53,7 +52,12 @@ class ManagementCodecTest {
         Function<byte[], Object> response = bytes -> ManagementCodec.decodeResponse(new Rings("", ""), bytes);
         assertThat(response.apply(ManagementCodec.encodeResponse(report))).isEqualTo(report);
         corrupt(ManagementCodec.encodeResponse(report), response);
-        for (Object request : List.of(DELETE, new State("", Paging.FIRST)))
+        var peer = new PeersReport.Peer("b", Address.loopback(1), Status.FAILED, true, "c");
+        corrupt(
+                ManagementCodec.encodeResponse(new PeersReport(List.of(peer), 2)),
+                bytes -> ManagementCodec.decodeResponse(new ManagementRequest.ListPeers(0), bytes));
+        for (Object request :
+                List.of(DELETE, new State("", Paging.FIRST), new ManagementRequest.CheckPeers(1, List.of("a"))))
             corrupt(ManagementCodec.encodeRequest(request), ManagementCodecTest::decode);
     }
 

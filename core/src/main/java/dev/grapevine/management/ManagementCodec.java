@@ -1,7 +1,7 @@
 package dev.grapevine.management;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.rpc.RpcMessage;
-import dev.grapevine.stack.Inspection;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.Wire;
@@ -25,7 +25,10 @@ import java.util.stream.Stream;
  */
 public final class ManagementCodec {
 
-    private static final int MAX_BYTES = RpcMessage.MAX_PAYLOAD_BYTES;
+    /** The limit of an encoded request. */
+    public static final int MAX_REQUEST_BYTES = 256 << 10;
+
+    static final int MAX_BYTES = RpcMessage.MAX_PAYLOAD_BYTES;
     private static final int MAX_NAME_BYTES = 64;
     private static final int OK = 0;
     private static final int INVALID = 1;
@@ -38,7 +41,7 @@ public final class ManagementCodec {
         Fields out = Fields.growingWriter();
         write(request.getClass().getSimpleName(), out);
         write(request, out);
-        if (out.position() > Inspection.MAX_REQUEST_BYTES)
+        if (out.position() > MAX_REQUEST_BYTES)
             throw ManagementException.invalid("the request is too large: give fewer names at a time");
         return out.toByteArray();
     }
@@ -51,7 +54,7 @@ public final class ManagementCodec {
      */
     public static <T> T decodeRequest(Class<T> sealed, byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
-        Fields.reader(in).check(bytes.length <= Inspection.MAX_REQUEST_BYTES);
+        Fields.reader(in).check(bytes.length <= MAX_REQUEST_BYTES);
         String name = Wire.string(in, MAX_NAME_BYTES);
         Class<?> type = recordsOf(sealed)
                 .filter(record -> record.getSimpleName().equals(name))
@@ -69,6 +72,18 @@ public final class ManagementCodec {
         }
     }
 
+    /** Returns whether a request is one of the records of a sealed interface, without decoding it. */
+    public static boolean isOneOf(Class<?> sealed, byte[] request) {
+        return recordsOf(sealed).map(Class::getSimpleName).anyMatch(kindOf(request)::equals);
+    }
+
+    /** Returns the size of a record as an item of a list. */
+    public static int sizeBytes(Record item) {
+        Fields sizer = Fields.sizer();
+        write(item, sizer);
+        return sizer.sizeBytes();
+    }
+
     private static Stream<Class<?>> recordsOf(Class<?> type) {
         return type.isSealed()
                 ? Stream.of(type.getPermittedSubclasses()).flatMap(ManagementCodec::recordsOf)
@@ -78,6 +93,11 @@ public final class ManagementCodec {
     /** Returns the rejection by a member that does not know a request. */
     public static ManagementException tooOld() {
         return ManagementException.refused("the member's release is too old for this request");
+    }
+
+    /** Returns the rejection of every request by a member that does not allow inspection. */
+    public static byte[] encodeDisabled() {
+        return encodeRejection(ManagementException.refused("inspection is disabled on this node"));
     }
 
     /** @throws ManagementException if it is too large */
@@ -109,7 +129,7 @@ public final class ManagementCodec {
             case OK -> (Record) read(responseType(request.getClass()), in);
             case INVALID -> throw ManagementException.invalid(Wire.string(in, MAX_BYTES));
             case REFUSED -> throw ManagementException.refused(Wire.string(in, MAX_BYTES));
-            default -> throw tooOld(); // it has skipped the request, and sent its member list
+            default -> throw Fields.reader(in).malformed(MalformedPacketException.Reason.BAD_VALUE);
         };
     }
 
@@ -126,6 +146,7 @@ public final class ManagementCodec {
             case Boolean flag -> out.flag(flag);
             case Double number -> out.f64(number, Double.MAX_VALUE);
             case Number number -> out.signed(number.longValue());
+            case Address address -> out.address(address);
             case Enum<?> constant -> write(constant.name(), out);
             case List<?> list -> {
                 out.varint(list.size());
@@ -162,6 +183,7 @@ public final class ManagementCodec {
         if (plain == double.class) return fields.f64(0, Double.MAX_VALUE);
         if (plain == int.class) return (int) fields.signed(0);
         if (plain == long.class || plain == Long.class) return fields.signed(0);
+        if (plain == Address.class) return Wire.address(in);
         if (plain.isEnum()) {
             String name = fields.string("", 1, MAX_NAME_BYTES);
             return Stream.of(plain.getEnumConstants())

@@ -1,5 +1,7 @@
-package dev.grapevine.management;
+package dev.grapevine.runtime;
 
+import dev.grapevine.management.CoordinationReport;
+import dev.grapevine.management.ManagementRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,4 +1,4 @@
-package dev.grapevine.cli.doctor;
+package dev.grapevine.inspect.node;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
@@ -8,14 +8,18 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.management.ManagementCodec;
+import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.ManagementMessage;
+import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.membership.Member;
-import dev.grapevine.stack.Diagnosis;
 import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.engine.Source;
 import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.transport.engine.TransportHost;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -23,7 +27,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport without membership, so it cannot join a cluster. It sends {@link Diagnosis} requests, runs {@link
+ * A transport without membership, so it cannot join a cluster. It sends management requests, runs {@link
  * CheckPath}, and answers a member's path probes.
  */
 final class ClientMachine implements Machine, TransportHost {
@@ -31,9 +35,20 @@ final class ClientMachine implements Machine, TransportHost {
      * Sends a request and completes with an {@link Attempt}. Invalid replies cannot be matched to requests, so only one
      * per protocol may be pending.
      */
-    record Ask(Address to, Diagnosis.Request request, boolean overTcp) implements Command {}
+    record Ask(Address to, ManagementRequest<?> request, byte[] encoded, boolean overTcp) implements Command {
+        boolean isDiagnostic() {
+            return request instanceof ManagementRequest.Diagnostic;
+        }
 
-    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+        /** Returns how long the member may be silent once it has answered the hello, unless the request is diagnostic. */
+        long silenceNanos() {
+            return request instanceof ManagementRequest.Overview ? HELLO_TIMEOUT_NANOS : CLUSTER_TIMEOUT_NANOS;
+        }
+    }
+
+    private static final long DIAGNOSTIC_TIMEOUT_NANOS = 3_000_000_000L;
+    private static final long HELLO_TIMEOUT_NANOS = 5_000_000_000L;
+    private static final long CLUSTER_TIMEOUT_NANOS = 20_000_000_000L; // the member may wait for others
     private static final long SHORT_TIMEOUT_NANOS = 1_500_000_000L; // once the peer has answered; covers a lost SYN
     private static final long RESEND_NANOS = 250_000_000;
     private static final long MS = 1_000_000;
@@ -55,7 +70,7 @@ final class ClientMachine implements Machine, TransportHost {
             this.command = command;
             this.ask = ask;
             this.sentNanos = sentNanos;
-            deadlineNanos = sentNanos + TIMEOUT_NANOS;
+            deadlineNanos = sentNanos + (ask.isDiagnostic() ? DIAGNOSTIC_TIMEOUT_NANOS : HELLO_TIMEOUT_NANOS);
         }
 
         int id() {
@@ -110,6 +125,7 @@ final class ClientMachine implements Machine, TransportHost {
                     : input instanceof Input.Datagram;
             request.isConnected |= input instanceof Input.StreamConnected(long stream) && stream == request.stream;
             request.hasBytes |= hasBytes;
+            if (hasBytes && !request.ask.isDiagnostic()) request.deadlineNanos = nowNanos + request.ask.silenceNanos();
             if (hasBytes) return request;
         }
         return null;
@@ -125,9 +141,15 @@ final class ClientMachine implements Machine, TransportHost {
     }
 
     private void send(Pending request) {
-        TypedMessage message = new TypedMessage(Diagnosis.TYPE, new Diagnosis(request.id(), request.ask.request()));
+        TypedMessage message = new TypedMessage(
+                ManagementMessage.TYPE, new ManagementMessage(request.id(), false, request.ask.encoded()));
         if (request.ask.overTcp()) {
-            transport.exchange(request.ask.to(), request.id(), message, TIMEOUT_NANOS);
+            transport.exchange(
+                    request.ask.to(),
+                    request.id(),
+                    message,
+                    HELLO_TIMEOUT_NANOS,
+                    2 * CLUSTER_TIMEOUT_NANOS); // the deadline comes first
             if (effects.list().getLast() instanceof Effect.OpenStream open) request.stream = open.stream();
         } else {
             transport.sendToAnyProcess(request.ask.to(), message, false);
@@ -150,16 +172,27 @@ final class ClientMachine implements Machine, TransportHost {
             request.deadlineNanos = Math.min(request.deadlineNanos, nowNanos + SHORT_TIMEOUT_NANOS);
     }
 
-    private void complete(Pending request, Diagnosis.@Nullable Response response, @Nullable CloseReason closeReason) {
+    private void complete(Pending request, byte @Nullable [] response, @Nullable CloseReason closeReason) {
         pending.remove(request);
         if (request.hasBytes) shortenTimeouts();
+        Record report = null;
+        ManagementException refusal = null;
+        Reason rejection = response == null ? request.rejection : null;
+        try {
+            if (response != null) report = ManagementCodec.decodeResponse(request.ask.request(), response);
+        } catch (ManagementException e) {
+            refusal = e;
+        } catch (MalformedPacketException e) {
+            rejection = e.reason();
+        }
         effects.add(new Effect.Complete(
                 request.command,
-                new Attempt(
-                        response,
+                new Attempt<>(
+                        report,
+                        refusal,
                         request.isConnected,
                         request.hasBytes,
-                        response == null ? request.rejection : null,
+                        rejection,
                         closeReason,
                         startMillis + request.sentNanos / MS,
                         (nowNanos - request.sentNanos) / MS)));
@@ -175,14 +208,15 @@ final class ClientMachine implements Machine, TransportHost {
 
     @Override
     public @Nullable Encodable decode(int type, ByteBuffer fields) {
-        return type == Diagnosis.TYPE ? Diagnosis.decode(fields) : null;
+        return type == ManagementMessage.TYPE ? ManagementMessage.decode(fields) : null;
     }
 
     @Override
     public void onMessage(TypedMessage message, Source from) {
-        if (!(message.message() instanceof Diagnosis(int id, Diagnosis.Response response))) return;
+        if (!(message.message() instanceof ManagementMessage response && response.isResponse())) return;
         if (from.peer() != null) certificate = from.peer().identity();
-        for (Pending request : List.copyOf(pending)) if (request.id() == id) complete(request, response, null);
+        for (Pending request : List.copyOf(pending))
+            if (request.id() == response.id()) complete(request, response.body(), null);
     }
 
     @Override

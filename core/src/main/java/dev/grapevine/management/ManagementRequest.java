@@ -1,5 +1,7 @@
 package dev.grapevine.management;
 
+import dev.grapevine.membership.Member;
+import dev.grapevine.wire.Wire;
 import java.util.List;
 
 /**
@@ -13,6 +15,9 @@ public sealed interface ManagementRequest<R extends Record> {
 
     /** @param status as in {@link MembersReport.MemberInfo}; empty for any */
     record Members(String status, Paging paging) implements ManagementRequest<MembersReport> {}
+
+    /** @param member the only one to list, with all its evidence; empty for all */
+    record Overview(String member) implements ManagementRequest<OverviewReport> {}
 
     record Why(String member) implements ManagementRequest<WhyReport> {}
 
@@ -33,6 +38,45 @@ public sealed interface ManagementRequest<R extends Record> {
             implements ManagementRequest<CoordinationReport> {}
 
     record Keys() implements ManagementRequest<KeysReport> {}
+
+    /**
+     * A request about the network. The event loop answers it at once, so it works while all other threads are stuck, and its response
+     * fits a datagram, so that UDP alone or TCP alone is enough. A tool repeats it until it has its answers.
+     */
+    sealed interface Diagnostic<R extends Record> extends ManagementRequest<R> {
+        /** The most bytes of list items in a datagram, so that it passes any path. One item is always allowed. */
+        int MAX_DATAGRAM_ITEM_BYTES = 400;
+    }
+
+    record Identify() implements Diagnostic<IdentityReport> {}
+
+    /** @param offset the position in the member list to start at */
+    record ListPeers(int offset) implements Diagnostic<PeersReport> {
+        public ListPeers {
+            if (offset < 0) throw new IllegalArgumentException("offset must not be negative: " + offset);
+        }
+    }
+
+    /**
+     * Checks the path to a port of the requester's own host.
+     *
+     * @param run the same in all repetitions, which share one check
+     */
+    record CheckBack(int run, int port) implements Diagnostic<PathsReport> {
+        public CheckBack {
+            if (port < 1 || port > 0xFFFF) throw new IllegalArgumentException("port must be in 1..65535: " + port);
+        }
+    }
+
+    /** Like {@link CheckBack}, for the paths to these members. */
+    record CheckPeers(int run, List<String> names) implements Diagnostic<PathsReport> {
+        public static final int MAX_NAMES = 16;
+
+        public CheckPeers {
+            if (names.size() > MAX_NAMES) throw new IllegalArgumentException("too many names: " + names.size());
+            for (String name : names) Wire.checkName("member name", name, Member.MAX_NAME_BYTES);
+        }
+    }
 
     /** A request that changes something. */
     sealed interface Write extends ManagementRequest<WriteReport> {

@@ -1,8 +1,11 @@
-package dev.grapevine.cli.doctor;
+package dev.grapevine.inspect.node;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.management.ManagementCodec;
+import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
@@ -13,7 +16,6 @@ import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsCredentials;
-import dev.grapevine.stack.Diagnosis;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
@@ -29,19 +31,17 @@ import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a {@link ClientMachine} on sockets of its own. */
-final class Client implements AutoCloseable {
+/** Carries the requests of all tools to Grapevine's nodes: runs a {@link ClientMachine} on an event loop of its own. */
+public final class ClientTransport implements AutoCloseable {
     /**
      * How to talk to the cluster.
      *
      * @param keys null for plaintext
-     * @param port the local port that the member tries to reach; 0 for any
      */
-    record Settings(
+    public record Settings(
             String cluster,
             @Nullable EncryptionKeys keys,
-            @Nullable TlsCredentials tls,
-            int port) {}
+            @Nullable TlsCredentials tls) {}
 
     private static final long ACK_TIMEOUT_NANOS = 400_000_000; // covers a round trip between continents
     private static final long BUFFER_BYTES = 1 << 20;
@@ -52,17 +52,29 @@ final class Client implements AutoCloseable {
     private final ClientMachine machine;
     private volatile @Nullable String refusal;
 
+    /** Returns a transport that opens TCP connections and listens on no port. */
+    static ClientTransport outbound(Settings settings) throws IOException {
+        return new ClientTransport(settings, Sockets.none(), TransportSettings.DEFAULT.withMode(TransportMode.TCP));
+    }
+
     /**
+     * Returns a transport that also uses UDP, and answers a member's probes.
+     *
      * @param port the local port; 0 for any
      * @param transport the largest UDP payload that {@link #checkPath} tries, and whether plaintext is accepted too
      */
-    Client(Settings settings, int port, TransportSettings transport) throws IOException {
+    public static ClientTransport listening(Settings settings, int port, TransportSettings transport)
+            throws IOException {
         Sockets sockets;
         try {
             sockets = Sockets.bindDualStack(Address.ipv4(0, port), TransportMode.AUTO);
         } catch (IOException e) {
             throw new IOException("cannot listen on port " + port + " (" + e.getMessage() + "): see --port", e);
         }
+        return new ClientTransport(settings, sockets, transport);
+    }
+
+    private ClientTransport(Settings settings, Sockets sockets, TransportSettings transport) throws IOException {
         Transport.Config config = new Transport.Config(
                 settings.cluster(),
                 settings.keys(),
@@ -72,7 +84,7 @@ final class Client implements AutoCloseable {
                 BUFFER_BYTES,
                 SESSION_IDLE_NANOS);
         Member self = new Member(
-                "doctor",
+                "tool",
                 System.currentTimeMillis(),
                 0,
                 Status.ALIVE,
@@ -80,14 +92,10 @@ final class Client implements AutoCloseable {
                 Tags.NONE,
                 NodeMachine.PROTOCOL,
                 NodeMachine.PROTOCOL);
-        loop = EventLoop.start("doctor");
+        loop = EventLoop.start("tool");
         machine = new ClientMachine(config, self);
         driver = loop.start(
-                machine,
-                sockets,
-                DriverSettings.named("doctor").tls(settings.tls()),
-                event -> {},
-                new MachineObserver() {
+                machine, sockets, DriverSettings.named("tool").tls(settings.tls()), event -> {}, new MachineObserver() {
                     @Override
                     public boolean wants(Event event) { // before the request completes, unlike a listener
                         if (event instanceof PeerRefused refused) refusal = refused.message();
@@ -98,28 +106,33 @@ final class Client implements AutoCloseable {
     }
 
     /** Returns why the last connection was refused for a reason of TLS; null if none was. */
-    @Nullable
-    String refusal() {
+    public @Nullable String refusal() {
         return refusal;
     }
 
     /** Returns the certificate of the last member that has responded; null without TLS. */
-    @Nullable
-    PeerIdentity certificate() {
+    public @Nullable PeerIdentity certificate() {
         return machine.certificate();
     }
 
     /** Returns the port on which this client answers UDP and TCP probes. */
-    int port() {
+    public int port() {
         return driver.address().port();
     }
 
-    /** Sends a request. At most one per protocol may be pending. */
-    CompletableFuture<Attempt> ask(Address to, Diagnosis.Request request, boolean overTcp) {
-        return driver.command(new ClientMachine.Ask(to, request, overTcp)).thenApply(Attempt.class::cast);
+    /**
+     * Sends a request. At most one per protocol may be pending.
+     *
+     * @throws ManagementException if it is too large
+     */
+    @SuppressWarnings("unchecked") // a response has the type that its request declares
+    public <R extends Record> CompletableFuture<Attempt<R>> ask(
+            Address to, ManagementRequest<R> request, boolean overTcp) {
+        return driver.command(new ClientMachine.Ask(to, request, ManagementCodec.encodeRequest(request), overTcp))
+                .thenApply(attempt -> (Attempt<R>) attempt);
     }
 
-    CompletableFuture<PathStatus> checkPath(Address to) {
+    public CompletableFuture<PathStatus> checkPath(Address to) {
         return driver.command(new CheckPath(to)).thenApply(PathStatus.class::cast);
     }
 

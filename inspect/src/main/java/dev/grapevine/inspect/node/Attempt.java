@@ -1,14 +1,15 @@
-package dev.grapevine.cli.doctor;
+package dev.grapevine.inspect.node;
 
 import dev.grapevine.core.CloseReason;
-import dev.grapevine.stack.Diagnosis;
+import dev.grapevine.management.ManagementException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What came of one request over UDP or over TCP.
  *
- * @param response null if there was no valid one
+ * @param report null if there was no valid response, or the member has refused the request
+ * @param refusal null unless it has
  * @param isConnected whether the host, or a proxy, accepted the connection
  * @param hasBytes whether anything at all came back
  * @param rejection why that was not valid; null if it was
@@ -16,16 +17,17 @@ import org.jspecify.annotations.Nullable;
  * @param sentMillis this host's wall clock before the request was first sent
  * @param elapsedMillis from then until the attempt ended
  */
-record Attempt(
-        Diagnosis.@Nullable Response response,
+public record Attempt<R extends Record>(
+        @Nullable R report,
+        @Nullable ManagementException refusal,
         boolean isConnected,
         boolean hasBytes,
         @Nullable Reason rejection,
         @Nullable CloseReason closeReason,
         long sentMillis,
         long elapsedMillis) {
-    /** Returns the member's identity; null if that was not the response. */
-    Diagnosis.@Nullable Identity identity() {
-        return response instanceof Diagnosis.Identity identity ? identity : null;
+    /** Returns whether a member of the cluster has responded, if only to refuse the request. */
+    public boolean hasResponse() {
+        return report != null || refusal != null;
     }
 }
