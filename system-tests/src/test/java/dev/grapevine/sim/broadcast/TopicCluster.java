@@ -56,25 +56,10 @@ public final class TopicCluster {
         long payloadsSent;
         long payloadsReceived;
         long payloadBytes;
-        long controlSent;
         long controlBytes;
         long deliveries;
         int lastHop;
-        long hops;
         final List<Long> latencies = new ArrayList<>();
-
-        public long payloadsSent() {
-            return payloadsSent;
-        }
-
-        public long controlSent() {
-            return controlSent;
-        }
-
-        /** Returns the hops of all deliveries together. */
-        public long hops() {
-            return hops;
-        }
 
         public long deliveries() {
             return deliveries;
@@ -88,10 +73,6 @@ public final class TopicCluster {
         /** Returns the payloads sent per delivery, including lost ones. */
         public double sentPerDelivery() {
             return payloadsSent / (double) deliveries;
-        }
-
-        public double controlPerDelivery() {
-            return controlSent / (double) deliveries;
         }
 
         public double controlBytesPerDelivery() {
@@ -307,10 +288,6 @@ public final class TopicCluster {
         metrics = new Metrics();
     }
 
-    public long nowNanos() {
-        return nowNanos;
-    }
-
     public TopicProtocol topics(int node) {
         return nodes.get(node).topics;
     }
@@ -326,10 +303,6 @@ public final class TopicCluster {
     /** Returns the number of messages reported lost because no other node retained them. */
     public long lost() {
         return lost;
-    }
-
-    public int size() {
-        return nodes.size();
     }
 
     public boolean isDown(int node) {
@@ -459,7 +432,6 @@ public final class TopicCluster {
         }
         metrics.deliveries++;
         metrics.lastHop = Math.max(metrics.lastHop, delivered.hops());
-        metrics.hops += delivered.hops();
         long at = times.get((int) delivered.firstSequence() - 1);
         if (at >= node.startNanos) metrics.latencies.add(nowNanos - at);
     }
@@ -470,7 +442,6 @@ public final class TopicCluster {
             metrics.payloadsSent++;
             metrics.payloadBytes += payload.batch().runs().bodies().length;
         } else {
-            metrics.controlSent++;
             metrics.controlBytes += size;
         }
         if (!byStream && loss > 0 && random.nextDouble() < loss || !reaches(from, to)) return;

@@ -1,4 +1,4 @@
-/** Broadcast studies in virtual time: topics, Plumtree and partial views at scale, without the rest of the stack. */
+/** Topics in large clusters and virtual time, without the rest of the stack. */
 @NullMarked
 package dev.grapevine.sim.broadcast;
 
