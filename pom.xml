@@ -363,7 +363,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Benchmarks against other cluster libraries: bench/app, bench/sweep, bench/flow and bench/peers/run. -->
+      <!-- The adapters of other cluster libraries, for bench/run. -->
       <id>peers</id>
       <modules><module>bench/peers</module></modules>
     </profile>

@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.2.0</version></parent>
   <artifactId>grapevine-bench</artifactId>
   <name>Grapevine benchmarks</name>
-  <description>JMH benchmarks, run with bench/run. Not published.</description>
+  <description>The harness, the suites and the microbenchmarks of bench/run. Not published.</description>
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -14,7 +14,14 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-coordination</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>org.knowm.xchart</groupId><artifactId>xchart</artifactId></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
   </dependencies>
   <build>
@@ -22,11 +29,9 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- No lint here: it would fail on JMH's generated code. -->
           <annotationProcessorPaths>
             <path><groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId><version>${jmh.version}</version></path>
           </annotationProcessorPaths>
-          <compilerArgs combine.self="override"/>
         </configuration>
       </plugin>
       <plugin>
@@ -34,7 +39,7 @@
         <executions>
           <execution>
             <id>classpath</id>
-            <phase>package</phase>
+            <phase>compile</phase>
             <goals><goal>build-classpath</goal></goals>
             <configuration><includeScope>runtime</includeScope><outputFile>${project.build.directory}/classpath</outputFile></configuration>
           </execution>

@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.2.0</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-bench-peers</artifactId>
   <name>Grapevine beside other libraries</name>
-  <description>The same scenarios for several cluster libraries, run with bench/app, bench/sweep, bench/flow and bench/peers/run. Part of the build only with -Ppeers. Not published.</description>
+  <description>The adapters of other cluster libraries for bench/run. Part of the build only with -Ppeers. Not published.</description>
   <properties>
     <!-- The only place that names the versions of other libraries. -->
     <jgroups.version>5.5.7.Final</jgroups.version>
@@ -16,7 +16,6 @@
     <aeron.version>1.44.1</aeron.version>
     <scalecube.version>2.7.10</scalecube.version>
     <pekko.version>1.7.0</pekko.version>
-    <xchart.version>4.0.3</xchart.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
@@ -28,15 +27,8 @@
     </dependencies>
   </dependencyManagement>
   <dependencies>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId></dependency>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-coordination</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bench</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
-    <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId></dependency>
-    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <dependency><groupId>org.knowm.xchart</groupId><artifactId>xchart</artifactId><version>${xchart.version}</version></dependency>
     <dependency><groupId>org.jgroups</groupId><artifactId>jgroups</artifactId><version>${jgroups.version}</version></dependency>
     <dependency><groupId>com.hazelcast</groupId><artifactId>hazelcast</artifactId><version>${hazelcast.version}</version></dependency>
     <dependency><groupId>org.infinispan</groupId><artifactId>infinispan-core</artifactId><version>${infinispan.version}</version></dependency>
@@ -56,7 +48,7 @@
         <executions>
           <execution>
             <id>classpath</id>
-            <phase>package</phase>
+            <phase>compile</phase>
             <goals><goal>build-classpath</goal></goals>
             <configuration><includeScope>runtime</includeScope><outputFile>${project.build.directory}/classpath</outputFile></configuration>
           </execution>

@@ -1,4 +1,4 @@
-// Measures HashiCorp's memberlist with the scenario of MembershipBench.java, and prints the same lines.
+// Measures HashiCorp's memberlist with the scenario of MembershipSuite.java, and prints a figure per line.
 package main
 
 import (
@@ -51,22 +51,22 @@ func main() {
 		}
 	}
 	if !await(120, sees(members, -1)) {
-		return
+		os.Exit(1)
 	}
-	say("joined one after another, s", time.Since(begin).Seconds())
+	say("JOIN_SECONDS", time.Since(begin).Seconds())
 
 	time.Sleep(5 * time.Second)
 	bytes, cpu := sentBytes(), cpuMillis()
 	time.Sleep(10 * time.Second)
-	say("idle, bytes per second and member", (sentBytes()-bytes)/10/float64(members))
-	say("idle, CPU ms per second and member", (cpuMillis()-cpu)/10/float64(members))
-	say("resident memory, growth, KiB per member", (residentKiB()-emptyKiB)/float64(members))
+	say("IDLE_BYTES", (sentBytes()-bytes)/10/float64(members))
+	say("IDLE_CPU_MILLIS", (cpuMillis()-cpu)/10/float64(members))
+	say("RESIDENT_KIB", (residentKiB()-emptyKiB)/float64(members))
 
 	begin = time.Now()
 	victim := members / 2
 	all[victim].Shutdown()
 	if await(60, sees(members-1, victim)) {
-		say("killed member seen by all, s", time.Since(begin).Seconds())
+		say("DETECTION_SECONDS", time.Since(begin).Seconds())
 	}
 }
 
@@ -79,7 +79,7 @@ func await(seconds int, condition func() bool) bool {
 	return true
 }
 
-func say(what string, value float64) { fmt.Printf("%s = %f\n", what, value) }
+func say(what string, value float64) { fmt.Printf("%s %f\n", what, value) }
 
 func cpuMillis() float64 {
 	var usage syscall.Rusage

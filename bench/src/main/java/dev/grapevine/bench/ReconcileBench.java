@@ -8,17 +8,49 @@ import dev.grapevine.state.reconcile.Reconciler.Effect;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /**
  * Measures bytes, round trips and CPU time (both sides) of a set reconciliation between two nodes, with half of the
- * differences on each side. Arguments: common entries, then numbers of differences.
- *
- * <p>{@code java -cp ... dev.grapevine.bench.ReconcileBench 100000 0 1 8 64 1000 10000}
+ * differences on each side.
  */
-public final class ReconcileBench {
+final class ReconcileBench {
+    /** {@code bench/run reconcile}. */
+    @Command(
+            name = "reconcile",
+            description = "Bytes, round trips and CPU time of a set reconciliation between two nodes.",
+            showDefaultValues = true,
+            footer = "  bench/run reconcile --common 1000000 10 1000")
+    static final class Subcommand implements Runnable {
+        @Option(names = "--common", paramLabel = "N", description = "The entries that both nodes have.")
+        private int common = 100_000;
+
+        @Parameters(paramLabel = "DIFFERENCES", description = "The numbers of entries that only one has.")
+        private List<Integer> differences = List.of(0, 1, 8, 64, 1000, 10_000);
+
+        @Spec
+        private @Nullable CommandSpec spec;
+
+        @Override
+        public void run() {
+            if (common < 0 || Collections.min(differences) < 0)
+                throw new CommandLine.ParameterException(
+                        Objects.requireNonNull(spec).commandLine(), "the numbers must not be negative");
+            print(common, differences);
+        }
+    }
+
     private final List<IdMap> sets = List.of(new IdMap(0), new IdMap(0));
     private final List<Reconciler> nodes = new ArrayList<>();
     private final SplittableRandom random;
@@ -38,12 +70,9 @@ public final class ReconcileBench {
         for (IdMap set : sets) nodes.add(new Reconciler(set, 2_000_000_000L, random));
     }
 
-    /** Runs the benchmark. */
-    public static void main(String[] arguments) {
-        int common = Integer.parseInt(arguments[0]);
+    private static void print(int common, List<Integer> counts) {
         System.out.printf("%9s %10s %9s %11s %9s %8s%n", "differ", "bytes", "each", "round trips", "us each", "method");
-        for (int i = 1; i < arguments.length; i++) {
-            int differences = Integer.parseInt(arguments[i]);
+        for (int differences : counts) {
             int runs = Math.max(1, Math.min(200, 20_000 / Math.max(1, differences)));
             ReconcileBench bench = new ReconcileBench(common, differences);
             for (int run = 0; run < runs / 2; run++) bench.exchange(differences); // to warm up

@@ -1,13 +1,12 @@
 package dev.grapevine.figures;
 
 import dev.grapevine.agent.DashboardPicture;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Writes the pictures in {@code docs/images} and the generated tables. Runs in this module's directory, as tests do. */
+/** Writes the pictures in {@code docs/images}. Runs in this module's directory, as tests do. */
 public final class Figures {
-    private static final List<String> PARTS = List.of("tables", "plots", "dashboard");
+    private static final List<String> PARTS = List.of("plots", "dashboard");
 
     private Figures() {}
 
@@ -15,14 +14,10 @@ public final class Figures {
     public static void main(String[] arguments) throws Exception {
         List<String> parts = arguments.length == 0 ? PARTS : List.of(arguments);
         if (!PARTS.containsAll(parts)) {
-            System.err.println("usage: scripts/figures [--measure] [" + String.join("] [", PARTS) + "]");
+            System.err.println("usage: scripts/figures [" + String.join("] [", PARTS) + "]");
             System.exit(2);
         }
-        Path root = Path.of("..");
-        Path images = root.resolve("docs/images");
-        if (parts.contains("tables"))
-            for (Section section : new BenchmarkTables(root).sections())
-                Files.writeString(section.page(), section.updatedPage());
+        Path images = Path.of("../docs/images");
         if (parts.contains("plots")) {
             RumorPicture.write(images.resolve("rumor.png"));
             GossipPlots.write(images);

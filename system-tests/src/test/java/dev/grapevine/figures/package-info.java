@@ -1,4 +1,4 @@
-/** Generates the pictures and tables of the README and the docs. {@code scripts/figures} runs it. */
+/** Generates the pictures of the README and the docs. {@code scripts/figures} runs it. */
 @NullMarked
 package dev.grapevine.figures;
 

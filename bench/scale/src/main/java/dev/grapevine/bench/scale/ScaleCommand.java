@@ -30,9 +30,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** {@code bench/scale/run}: measures one fleet workload at several cluster sizes. */
+/** {@code bench/run scale}: measures one fleet workload at several cluster sizes. */
 @Command(
-        name = "bench/scale/run",
+        name = "bench/run scale",
         description = {
             "Run services, a ring, a topic and a map at several cluster sizes, and check that the load per member stays"
                     + " flat and that convergence grows with log N.",
@@ -47,13 +47,13 @@ import picocli.CommandLine.Spec;
         },
         footer = {
             "  # A first look",
-            "  bench/scale/run --members 100,300 --without partition",
+            "  bench/run scale --members 100,300 --without partition",
             "  # All sizes, with tables and plots",
-            "  bench/scale/run --out results --report scale.html",
+            "  bench/run scale --out results --report scale.html",
             "  # The load of single features",
-            "  bench/scale/run --features quorum-ring,locks --members 100,400",
+            "  bench/run scale --features quorum-ring,locks --members 100,400",
             "  # Your own fleet",
-            "  bench/scale/run --members 500 --health-changes 600 --without ring,map"
+            "  bench/run scale --members 500 --health-changes 600 --without ring,map"
         })
 public final class ScaleCommand implements Callable<Integer> {
     private static final int MIN_MEMBERS = 2 * Workload.PUBLISHERS;
@@ -287,7 +287,7 @@ public final class ScaleCommand implements Callable<Integer> {
         List<String> arguments = parsed().originalArgs();
         List<Measurement> sizes = List.copyOf(results.values());
         ScaleReport report = new ScaleReport(
-                "bench/scale/run " + String.join(" ", arguments),
+                "bench/run scale " + String.join(" ", arguments),
                 output.seed(1),
                 workload,
                 new TreeMap<>(problems),

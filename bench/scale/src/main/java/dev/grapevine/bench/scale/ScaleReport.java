@@ -15,7 +15,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The result of {@code bench/scale/run}, and its {@code --json} document.
+ * The result of {@code bench/run scale}, and its {@code --json} document.
  *
  * @param command repeats the run
  * @param problems why a size is incomplete, by its number of members
@@ -55,7 +55,7 @@ record ScaleReport(
             earlier = JsonMapper.shared().readValue(file, ScaleReport.class);
         } catch (JacksonException e) {
             throw new IllegalArgumentException(
-                    file + " is not a result of bench/scale/run: choose another directory", e);
+                    file + " is not a result of bench/run scale: choose another directory", e);
         }
         if (earlier.seed != seed || !earlier.workload.equals(workload) || earlier.features == null)
             throw new IllegalArgumentException(file + " has another workload or seed: choose another directory");

@@ -1,3 +1,3 @@
-/** {@code bench/scale/run}: one fleet workload at several cluster sizes, measured against targets. */
+/** {@code bench/run scale}: one fleet workload at several cluster sizes, measured against targets. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.bench.scale;

@@ -106,7 +106,7 @@ class ScaleCommandTest {
         Measurement.Recovery start = new Measurement.Recovery(1.0, Map.of(), 0);
         List<Measurement> sizes = List.of(new Measurement(members, false, start, null, null, null, 1, 1));
         Workload workload = new Workload(Set.of(), false, 0, 0, 0, 0, 1, 1);
-        return new ScaleReport("bench/scale/run", 1, workload, problems, sizes, List.of());
+        return new ScaleReport("bench/run scale", 1, workload, problems, sizes, List.of());
     }
 
     @Test

@@ -1,0 +1,3 @@
+/** The agent beside a real Consul: {@code bench/run agent}. */
+@org.jspecify.annotations.NullMarked
+package dev.grapevine.bench.agent;

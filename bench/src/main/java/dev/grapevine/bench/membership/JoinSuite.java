@@ -1,0 +1,74 @@
+package dev.grapevine.bench.membership;
+
+import dev.grapevine.bench.harness.ChildJvm;
+import dev.grapevine.bench.harness.Comparison;
+import dev.grapevine.bench.harness.Request;
+import dev.grapevine.bench.harness.Usage;
+import dev.grapevine.bench.harness.Worker;
+import dev.grapevine.bench.library.Library;
+import dev.grapevine.bench.results.Figure;
+import dev.grapevine.bench.results.Measurement;
+import dev.grapevine.bench.results.Results;
+import dev.grapevine.bench.results.Scenario;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** All nodes start at once with one seed. The runs share a JVM, so the first ones include JIT compilation. */
+@Command(
+        name = "join",
+        description = "Time, CPU and traffic of a join storm, in a cluster of Grapevine.",
+        footer = {"  bench/run join", "  bench/run join --members 1000 --loops 2 --jvm-option=-Xmx2g"})
+public final class JoinSuite extends Comparison {
+    @Option(
+            names = "--members",
+            paramLabel = "N",
+            description = "The size of the cluster. Above 100, add --jvm-option=-Xmx1g.")
+    private int members = 100;
+
+    @Option(names = "--loops", paramLabel = "N", description = "The event loops that the members share.")
+    private int loops = 1;
+
+    private @Nullable ChildJvm jvm;
+
+    private record Storm(int members, int loops) implements Request<Map<Figure, Double>> {
+        @Override
+        public Map<Figure, Double> run(Worker worker) throws Exception {
+            long cpu = Usage.processCpuNanos();
+            try (Nodes nodes = new Nodes(members, loops, Nodes.Start.AT_ONCE)) {
+                return Map.of(
+                        Figure.JOIN_AT_ONCE_SECONDS, nodes.joinSeconds,
+                        Figure.JOIN_CPU_SECONDS, (Usage.processCpuNanos() - cpu) / 1e9,
+                        Figure.JOIN_DATAGRAMS, nodes.sum("udp_packets_out"),
+                        Figure.JOIN_KIB, (nodes.sum("udp_bytes_out") + nodes.sum("tcp_bytes_out")) / 1024 / members,
+                        Figure.PAUSED_SECONDS, nodes.sum("paused_nanos") / 1e9 / members);
+            }
+        }
+    }
+
+    public JoinSuite() {
+        super(5, List.of(Library.GRAPEVINE));
+    }
+
+    @Override
+    protected void validate() {
+        requireRange("--members", members, 2, 10_000);
+        requireRange("--loops", loops, 1, members);
+    }
+
+    @Override
+    protected void measure(Library library) throws IOException {
+        if (jvm == null) jvm = startJvm("all", List.of(library), Nodes.JVM_OPTIONS);
+        record(Measurement.of(Scenario.of(members, 0), jvm.ask(new Storm(members, loops), Duration.ofMinutes(10))));
+    }
+
+    @Override
+    protected boolean finish(Results results) {
+        if (jvm != null) jvm.close();
+        return true;
+    }
+}

@@ -1,0 +1,114 @@
+package dev.grapevine.bench.state;
+
+import dev.grapevine.bench.harness.Callers;
+import dev.grapevine.bench.harness.PendingWrites;
+import dev.grapevine.bench.harness.Request;
+import dev.grapevine.bench.harness.Worker;
+import dev.grapevine.bench.library.Peer;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The writers and readers of one member. Keys have 12 bytes. */
+final class StateMember {
+    static final int VALUE_BYTES = 32;
+
+    private static final VarHandle VALUE = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
+    private static final int READERS = 2;
+    private static final int READS_PER_CLOCK_READING = 256;
+
+    private final Peer.ReplicatedMap map;
+    private final int index;
+    private final AtomicLong written = new AtomicLong();
+
+    /** Returns the number of entries in the member's replica. The first of these requests opens the map. */
+    record CountEntries() implements Request<Integer> {
+        @Override
+        public Integer run(Worker worker) throws Exception {
+            return of(worker).map.size();
+        }
+    }
+
+    record Write(long max, long millis) implements Request<Long> {
+        @Override
+        public Long run(Worker worker) throws Exception {
+            return of(worker).write(max, millis);
+        }
+    }
+
+    record Reads(long count, long misses, long nanos) {}
+
+    record Read(long keys, long millis) implements Request<Reads> {
+        @Override
+        public Reads run(Worker worker) throws Exception {
+            return of(worker).read(keys, millis);
+        }
+    }
+
+    /** Returns the live heap in bytes. */
+    record MeasureHeap() implements Request<Long> {
+        @Override
+        public Long run(Worker worker) {
+            System.gc();
+            return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+        }
+    }
+
+    private StateMember(Peer.ReplicatedMap map, int index) {
+        this.map = map;
+        this.index = index;
+    }
+
+    private static StateMember of(Worker worker) throws Exception {
+        return worker.once(
+                StateMember.class,
+                () -> new StateMember(worker.peer().map(), worker.placement().index()));
+    }
+
+    private static String key(int writer, long number) {
+        long scattered = number * 7_654_321 % 10_000_000; // so that keys are not written in their order
+        return "key-" + writer + Long.toString(10_000_000 + scattered).substring(1);
+    }
+
+    /** Writes new keys until there are {@code max} more or the time is over. Returns how many. */
+    private long write(long max, long millis) throws Exception {
+        long first = written.get();
+        long end = System.nanoTime() + millis * 1_000_000;
+        AtomicLong left = new AtomicLong(max);
+        Callers.inThreads(map.writers(), () -> {
+            PendingWrites pending = new PendingWrites();
+            while (System.nanoTime() < end && left.decrementAndGet() >= 0) {
+                long number = written.getAndIncrement();
+                byte[] value = new byte[VALUE_BYTES];
+                VALUE.set(value, 0, number);
+                pending.add(map.put(key(index, number), value));
+            }
+            return true;
+        });
+        return written.get() - first;
+    }
+
+    /** Reads random keys among the first {@code keys} of member 0. */
+    private Reads read(long keys, long millis) throws Exception {
+        String[] wanted = new String[1 << 16];
+        SplittableRandom random = new SplittableRandom(1);
+        Arrays.setAll(wanted, i -> key(0, random.nextLong(keys)));
+        AtomicLong misses = new AtomicLong();
+        long start = System.nanoTime();
+        long reads = Callers.count(READERS, () -> {
+            long count = 0;
+            int next = new SplittableRandom().nextInt(wanted.length);
+            while (System.nanoTime() - start < millis * 1_000_000) {
+                for (int i = 0; i < READS_PER_CLOCK_READING; i++)
+                    if (map.get(wanted[next++ & wanted.length - 1]) == null) misses.incrementAndGet();
+                count += READS_PER_CLOCK_READING;
+            }
+            return count;
+        });
+        return new Reads(reads, misses.get(), System.nanoTime() - start);
+    }
+}
