@@ -39,14 +39,9 @@ public record SpanningTree<T>(Function<T, String> nameOf, ToIntFunction<T> zoneO
                 salt);
     }
 
-    /** Divides the members below {@code parent} into branches, each of which begins with its child. They keep their order within a zone. */
-    public List<List<T>> branches(Member parent, List<T> members) {
-        return branches(parent.zone().hashCode(), members);
-    }
-
-    /** Likewise, for a parent of which only the hash of the zone is known. */
+    /** Divides the members below a parent into branches, each of which begins with its child. They keep their order within a zone. */
     public List<List<T>> branches(int parentZone, List<T> members) {
-        if (areAllIn(parentZone, members)) return split(members);
+        if (members.stream().allMatch(member -> zoneOf.applyAsInt(member) == parentZone)) return split(members);
         SortedMap<Long, List<T>> zones = new TreeMap<>();
         for (T member : members)
             zones.computeIfAbsent(zoneDistance(parentZone, zoneOf.applyAsInt(member)), absent -> new ArrayList<>())
@@ -98,11 +93,6 @@ public record SpanningTree<T>(Function<T, String> nameOf, ToIntFunction<T> zoneO
     /** Returns how far apart two zones are on a ring of 32-bit hashes. */
     static long zoneDistance(int from, int to) {
         return Integer.toUnsignedLong(to - from);
-    }
-
-    private boolean areAllIn(int zone, List<T> members) {
-        for (T member : members) if (zoneOf.applyAsInt(member) != zone) return false;
-        return true;
     }
 
     /** Splits a list into equal parts. */

@@ -145,7 +145,7 @@ final class Watches {
         Member self = context.members.live().get(view.selfIndex());
         SpanningTree<Integer> tree =
                 new SpanningTree<>(context.members.live()::get, SpanningTree.FANOUT, context.sharedOrigin.hash());
-        for (List<Integer> branch : tree.branches(self, view.othersIn(members))) {
+        for (List<Integer> branch : tree.branches(self.zone().hashCode(), view.othersIn(members))) {
             BitSet bits = new BitSet();
             branch.forEach(bits::set);
             sender.accept(

@@ -8,7 +8,8 @@ import dev.grapevine.protocol.Subtree;
 import dev.grapevine.swim.Message.Announce;
 import dev.grapevine.swim.Message.Announce.Kind;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -198,7 +199,7 @@ final class MemberAnnouncer {
         final Kind kind;
         final List<Member> members;
         private final boolean toReturned; // otherwise to all other members; joins go to everyone
-        private long[] nameHashes = {}; // sorted hashes, computed lazily
+        private final Set<String> names = new HashSet<>(); // filled when it is needed, and never iterated
         private List<Member> others = List.of();
 
         Announcement(Kind kind, List<Member> members, boolean toReturned) {
@@ -212,12 +213,8 @@ final class MemberAnnouncer {
         }
 
         private boolean includes(Member peer) {
-            if (nameHashes.length == 0)
-                nameHashes = members.stream()
-                        .mapToLong(member -> MemberHashes.hash(member.name()))
-                        .sorted()
-                        .toArray();
-            return Arrays.binarySearch(nameHashes, MemberHashes.hash(peer.name())) >= 0;
+            if (names.isEmpty()) for (Member member : members) names.add(member.name());
+            return names.contains(peer.name());
         }
 
         /** Returns the live members without the announced ones. */
