@@ -104,7 +104,7 @@ public final class Coordination {
      * @param name 1 to 1024 bytes of UTF-8
      */
     public DistributedLock lock(String name) {
-        return new DistributedLock(runner, elections, Arguments.name("lock name", name), GroupRunner.DEFAULT_TIMEOUT);
+        return new DistributedLock(runner, elections, GroupArguments.name("lock name", name), GroupRunner.DEFAULT_TIMEOUT);
     }
 
     /**
@@ -117,7 +117,7 @@ public final class Coordination {
         return new RateLimiter(
                 runner,
                 statistics,
-                Arguments.name("limiter name", name),
+                GroupArguments.name("limiter name", name),
                 Objects.requireNonNull(limit, "limit must not be null"));
     }
 

@@ -60,7 +60,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the timeout is not positive
      */
     public DistributedLock withResponseTimeout(Duration timeout) {
-        Arguments.positive("timeout", timeout);
+        GroupArguments.positive("timeout", timeout);
         return new DistributedLock(runner, elections, name, timeout);
     }
 
@@ -141,7 +141,7 @@ public final class DistributedLock {
         }
 
         CompletableFuture<T> start(Acquisition.Mode mode, Duration timeout) {
-            long nanos = Arguments.positive("timeout", timeout);
+            long nanos = GroupArguments.positive("timeout", timeout);
             return call.start(machine -> machine.locks().acquire(name, mode, nanos, this));
         }
 

@@ -131,7 +131,7 @@ final class GroupRunner implements GroupMachine.Output {
 
     /** Completes with whether the condition came true in time. */
     CompletableFuture<Boolean> until(Predicate<GroupMachine> condition, Duration timeout) {
-        long nanos = Arguments.positive("timeout", timeout);
+        long nanos = GroupArguments.positive("timeout", timeout);
         Call<Boolean> call = new Call<>(this, "wait for group", group);
         return call.start(machine -> waits.add(new Wait(condition, driver.machineNanos(), nanos, call)));
     }

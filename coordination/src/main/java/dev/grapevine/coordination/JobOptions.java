@@ -29,8 +29,8 @@ public record JobOptions(Misfire misfire, Duration misfireThreshold, int retries
     /** @throws IllegalArgumentException if a value is out of range */
     public JobOptions {
         Objects.requireNonNull(misfire, "misfire must not be null");
-        Arguments.millis("misfireThreshold", misfireThreshold, 1_000);
-        Arguments.millis("retryDelay", retryDelay, 0);
+        GroupArguments.millis("misfireThreshold", misfireThreshold, 1_000);
+        GroupArguments.millis("retryDelay", retryDelay, 0);
         if (retries < 0 || retries > 1_000_000)
             throw new IllegalArgumentException("retries must be from 0 to 1000000: " + retries);
     }

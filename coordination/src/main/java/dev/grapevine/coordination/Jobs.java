@@ -56,7 +56,7 @@ public final class Jobs {
      * @throws RejectedException if this member has a job of that name, has 4,096 jobs, or is leaving
      */
     public synchronized Job schedule(String name, Schedule schedule, JobOptions options, Job.Task task) {
-        Arguments.name("job name", name);
+        GroupArguments.name("job name", name);
         Objects.requireNonNull(schedule, "schedule must not be null");
         Objects.requireNonNull(options, "options must not be null");
         Objects.requireNonNull(task, "task must not be null");
@@ -93,7 +93,7 @@ public final class Jobs {
                 .spans()
                 .send(
                         Operation.Kind.JOB_TRIGGER,
-                        Arguments.name("job name", job),
+                        GroupArguments.name("job name", job),
                         Map.of(),
                         Map.of(),
                         headers -> control(job, JobControl.Action.TRIGGER, headers));
@@ -111,7 +111,7 @@ public final class Jobs {
 
     private CompletableFuture<Void> control(String job, JobControl.Action action, byte[] headers) {
         Call<Void> call =
-                new Call<>(runner, action.name().toLowerCase(Locale.ROOT) + " job", Arguments.name("job name", job));
+                new Call<>(runner, action.name().toLowerCase(Locale.ROOT) + " job", GroupArguments.name("job name", job));
         return call.start(machine -> machine.jobs()
                 .control(
                         job,

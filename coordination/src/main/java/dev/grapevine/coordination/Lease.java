@@ -80,7 +80,7 @@ public final class Lease implements AutoCloseable {
      * @throws IllegalArgumentException if the time is not positive
      */
     public CompletableFuture<Void> reserve(Duration time) {
-        long nanos = Arguments.positive("time", time);
+        long nanos = GroupArguments.positive("time", time);
         Call<Void> call = new Call<>(runner, "reserve lock", name);
         return call.start(machine -> machine.registers()
                 .reserve(
@@ -99,7 +99,7 @@ public final class Lease implements AutoCloseable {
      * @throws IllegalArgumentException if the time is not positive
      */
     public boolean expireAfter(Duration time) {
-        long nanos = Arguments.positive("time", time);
+        long nanos = GroupArguments.positive("time", time);
         Runnable expire = () -> lose("it was not released within " + time);
         return isHeld()
                 && runner.apply(machine -> machine.locks().expireAfter(acquisition, nanos, () -> runner.later(expire)));

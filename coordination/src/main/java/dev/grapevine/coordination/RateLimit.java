@@ -20,7 +20,7 @@ public record RateLimit(long permits, Duration period, long burst, boolean fails
     public RateLimit {
         if (permits < 1 || burst < 1)
             throw new IllegalArgumentException("permits and burst must be at least 1: " + permits + ", " + burst);
-        Arguments.positive("timeout", timeout);
+        GroupArguments.positive("timeout", timeout);
         long nanos = nanosPerPermit(permits, period);
         if (nanos < MIN_NANOS_PER_PERMIT)
             throw new IllegalArgumentException(
@@ -51,12 +51,12 @@ public record RateLimit(long permits, Duration period, long burst, boolean fails
     }
 
     static long nanosPerPermit(long permits, Duration period) {
-        return Math.ceilDiv(Arguments.positive("period", period), permits);
+        return Math.ceilDiv(GroupArguments.positive("period", period), permits);
     }
 
     @Override
     public String toString() {
-        return permits + " per " + Arguments.format(period) + (burst == permits ? "" : ", burst " + burst)
+        return permits + " per " + GroupArguments.format(period) + (burst == permits ? "" : ", burst " + burst)
                 + (failsOpen ? ", fails open" : ", fails closed");
     }
 }

@@ -47,7 +47,7 @@ public final class RateLimiter {
         this.name = name;
         this.limit = limit;
         nanosPerPermit = RateLimit.nanosPerPermit(limit.permits(), limit.period());
-        timeoutNanos = Arguments.positive("timeout", limit.timeout());
+        timeoutNanos = GroupArguments.positive("timeout", limit.timeout());
         prefix = (name.length() + ":" + name).getBytes(StandardCharsets.UTF_8);
     }
 

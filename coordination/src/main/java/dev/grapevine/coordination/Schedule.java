@@ -34,11 +34,11 @@ public final class Schedule {
      * @throws IllegalArgumentException if it is out of range
      */
     public static Schedule fixedRate(Duration period) {
-        long millis = Arguments.millis("period", period, 1);
+        long millis = GroupArguments.millis("period", period, 1);
         if (!period.equals(Duration.ofMillis(millis)))
             throw new IllegalArgumentException("period must be whole milliseconds: " + period);
         return new Schedule(
-                "every " + Arguments.format(period),
+                "every " + GroupArguments.format(period),
                 after -> Optional.of(Instant.ofEpochMilli((Math.floorDiv(after.toEpochMilli(), millis) + 1) * millis)));
     }
 

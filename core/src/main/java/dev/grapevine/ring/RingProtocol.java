@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
     private final RandomGenerator random;
     private final boolean hasDisk;
-    private final Map<Long, LocalRing> rings = new LinkedHashMap<>();
+    private final Map<Long, RingInstance> rings = new LinkedHashMap<>();
     private final List<Long> handOffs = new ArrayList<>(); // ids of pending commands
     private List<OpenRing> announced = List.of();
     private boolean isLeaving;
@@ -58,7 +58,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 advanceAll(Long.MAX_VALUE, node, effects);
             }
             case Input.Received(Address from, RingMessage message) -> {
-                LocalRing ring = rings.get(message.ring());
+                RingInstance ring = rings.get(message.ring());
                 if (ring == null) return;
                 Context context = new Context(message.ring(), node, effects);
                 ring.onMessage(from, message.body(), context);
@@ -71,7 +71,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
             default -> {}
         }
         announce(effects);
-        if (!handOffs.isEmpty() && rings.values().stream().allMatch(LocalRing::hasLeft)) {
+        if (!handOffs.isEmpty() && rings.values().stream().allMatch(RingInstance::hasLeft)) {
             for (long id : handOffs) effects.add(new Effect.Complete<>(id));
             handOffs.clear();
         }
@@ -81,7 +81,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         switch (command) {
             case RingCommand.Open(String name, RingSettings settings) -> {
                 long id = RingMembers.idOf(name);
-                LocalRing existing = rings.get(id);
+                RingInstance existing = rings.get(id);
                 if (existing != null)
                     throw new CommandRejectedException(
                             RejectionReason.CONFLICT,
@@ -91,34 +91,34 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 if (rings.size() == OpenRing.MAX_PER_MEMBER)
                     throw new CommandRejectedException(
                             RejectionReason.LIMIT_EXCEEDED, "a node can open at most " + rings.size() + " rings");
-                LocalRing ring = new LocalRing(name, settings, new Context(id, node, effects));
+                RingInstance ring = new RingInstance(name, settings, new Context(id, node, effects));
                 if (isLeaving) ring.leave();
                 rings.put(id, ring);
             }
             case RingCommand.Released(String name, long revocation) -> {
-                LocalRing ring = rings.get(RingMembers.idOf(name));
+                RingInstance ring = rings.get(RingMembers.idOf(name));
                 if (ring != null) ring.onReleased(revocation);
             }
             case RingCommand.ArbiterResult result -> {
-                LocalRing ring = rings.get(RingMembers.idOf(result.ring()));
+                RingInstance ring = rings.get(RingMembers.idOf(result.ring()));
                 if (ring != null) ring.onArbiterResult(result, node.nowNanos());
             }
             case RingCommand.Drain(String name) -> {
-                LocalRing ring = rings.get(RingMembers.idOf(name));
+                RingInstance ring = rings.get(RingMembers.idOf(name));
                 if (ring != null) ring.drain();
             }
             case RingCommand.EndEpoch(String name, long epoch) ->
                 endEpoch(RingMembers.idOf(name), epoch, node, effects);
             case RingCommand.HandOff() -> {
                 isLeaving = true;
-                rings.values().forEach(LocalRing::leave);
+                rings.values().forEach(RingInstance::leave);
             }
             case RingCommand.TokenPersisted(long token) -> persistedToken = Math.max(persistedToken, token);
         }
     }
 
     private void endEpoch(long id, long epoch, ProtocolContext node, List<Effect<RingMessage>> effects) {
-        LocalRing ring = rings.get(id);
+        RingInstance ring = rings.get(id);
         if (ring == null) return;
         Context context = new Context(id, node, effects);
         for (String voter : ring.view().voters()) context.send(voter, new RingMessage.EndEpoch(epoch));
@@ -156,25 +156,25 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
 
     /** Returns the configurations of the open rings. */
     public List<RingView> views() {
-        return rings.values().stream().map(LocalRing::view).toList();
+        return rings.values().stream().map(RingInstance::view).toList();
     }
 
     /** Notes that an operator has declared this member gone. Returns whether some ring counted on it. */
     public boolean onForceLeave(String member) {
         boolean isAwaited = false;
-        for (LocalRing ring : rings.values()) isAwaited |= ring.onForceLeave(member);
+        for (RingInstance ring : rings.values()) isAwaited |= ring.onForceLeave(member);
         return isAwaited;
     }
 
     /** Notes that this node's member record has changed, for example its tags. The rings react at the next tick. */
     public void onSelfChanged() {
-        rings.values().forEach(LocalRing::onAnnouncement);
+        rings.values().forEach(RingInstance::onAnnouncement);
     }
 
     @Override
     public long nextDeadlineNanos() {
         long next = Long.MAX_VALUE;
-        for (LocalRing ring : rings.values()) next = Math.min(next, ring.nextDeadlineNanos());
+        for (RingInstance ring : rings.values()) next = Math.min(next, ring.nextDeadlineNanos());
         return next;
     }
 
@@ -191,7 +191,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
             this.effects = effects;
         }
 
-        void advance(LocalRing ring) {
+        void advance(RingInstance ring) {
             do {
                 for (RingMessage.Body message; (message = loopback.poll()) != null; )
                     ring.onMessage(node.self().address(), message, this);

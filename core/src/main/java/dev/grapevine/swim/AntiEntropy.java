@@ -22,7 +22,7 @@ final class AntiEntropy {
     private static final int FORCED_SYNC_INTERVALS = 10;
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final Prober prober;
     private long lastSyncNanos = Long.MIN_VALUE / 2;
     private int catchUpProbes; // remaining in the catch-up burst
@@ -30,9 +30,9 @@ final class AntiEntropy {
     private long servedSinceNanos;
     private int served;
 
-    AntiEntropy(MembershipContext context, MemberList memberList, Prober prober) {
+    AntiEntropy(MembershipContext context, MemberUpdates memberUpdates, Prober prober) {
         this.context = context;
-        this.memberList = memberList;
+        this.memberUpdates = memberUpdates;
         this.prober = prober;
     }
 
@@ -220,7 +220,7 @@ final class AntiEntropy {
         Member remote = record.member();
         int row = context.table.row(remote.name());
         if (row == context.self.row) {
-            memberList.self.onClaim(remote.generation(), remote.incarnation(), remote.status(), remote, from);
+            memberUpdates.self.onClaim(remote.generation(), remote.incarnation(), remote.status(), remote, from);
             return;
         }
         Member local = row < 0 ? null : context.table.member(row);
@@ -237,29 +237,29 @@ final class AntiEntropy {
         switch (remote.status()) {
             case ALIVE -> {
                 // The other nodes already know these members.
-                if (local == null && isBehind()) memberList.applyAliveQuietly(remote, 1, from);
-                else memberList.applyAlive(remote, 1, from);
+                if (local == null && isBehind()) memberUpdates.applyAliveQuietly(remote, 1, from);
+                else memberUpdates.applyAlive(remote, 1, from);
             }
             case SUSPECT -> {
-                memberList.applyAlive(remote, 1, from);
+                memberUpdates.applyAlive(remote, 1, from);
                 MemberState suspect = context.table.state(remote.name());
                 if (suspect != null && suspect.suspicion == null && suspect.member.isLive())
                     prober.checkClaim(suspect, remote);
             }
             case FAILED -> {
-                if (local == null) memberList.addFailed(remote, from);
+                if (local == null) memberUpdates.addFailed(remote, from);
                 else if (local.isLive()) {
-                    if (local.generation() < remote.generation()) memberList.applyAlive(remote, 1, from);
+                    if (local.generation() < remote.generation()) memberUpdates.applyAlive(remote, 1, from);
                     prober.checkClaim(context.table.state(row), remote);
                 } else {
                     MemberState state = context.table.state(row);
-                    memberList.replace(state, remote);
-                    memberList.scheduleReconnect(state);
+                    memberUpdates.replace(state, remote);
+                    memberUpdates.scheduleReconnect(state);
                 }
             }
             case LEFT -> {
                 String name = remote.name();
-                memberList.onLeft(
+                memberUpdates.onLeft(
                         new Message.Update.Left(name, remote.generation(), remote.incarnation(), "", 1), from);
             }
         }

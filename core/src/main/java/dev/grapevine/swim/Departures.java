@@ -20,13 +20,13 @@ final class Departures {
     private static final long MAX_TERMINATION_NANOS = 60_000_000_000L;
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final Map<String, Address> unlisted = new LinkedHashMap<>(); // by name; they are gone once they fail
     private Set<Address> listed = Set.of(); // never iterated in order
 
-    Departures(MembershipContext context, MemberList memberList) {
+    Departures(MembershipContext context, MemberUpdates memberUpdates) {
         this.context = context;
-        this.memberList = memberList;
+        this.memberUpdates = memberUpdates;
     }
 
     /**
@@ -47,7 +47,7 @@ final class Departures {
         if (neverListed.stream()
                 .noneMatch(state ->
                         state.member.isLive() || state.sinceNanos() - state.unlistedNanos > MAX_TERMINATION_NANOS))
-            for (MemberState state : neverListed) memberList.remove(state, "", Cause.UNLISTED);
+            for (MemberState state : neverListed) memberUpdates.remove(state, "", Cause.UNLISTED);
     }
 
     private static boolean isIn(Set<Address> addresses, Member member) {
@@ -59,7 +59,7 @@ final class Departures {
         unlisted.entrySet().removeIf(entry -> {
             MemberState state = context.table.state(entry.getKey());
             if (state == null || !state.member.hasAddress(entry.getValue()) || isIn(listed, state.member)) return true;
-            if (state.member.status() == Status.FAILED) memberList.remove(state, "", Cause.UNLISTED);
+            if (state.member.status() == Status.FAILED) memberUpdates.remove(state, "", Cause.UNLISTED);
             return false; // it may refute that, and fail again
         });
     }
@@ -69,6 +69,6 @@ final class Departures {
         if (context.table.failed() == 0 || !holder.isLive()) return;
         for (MemberState state : context.table.addresses.failedAt(holder.address()))
             if (state.sinceNanos() < probedNanos && !state.member.name().equals(holder.name()))
-                memberList.remove(state, holder.name(), Cause.REPLACED);
+                memberUpdates.remove(state, holder.name(), Cause.REPLACED);
     }
 }

@@ -15,7 +15,7 @@ final class FullView implements ViewStrategy {
     private static final int LEAVE_ROUNDS = 3;
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
 
     private final SuspicionTracker suspicions;
     private final Prober prober;
@@ -25,13 +25,13 @@ final class FullView implements ViewStrategy {
 
     FullView(
             MembershipContext context,
-            MemberList memberList,
+            MemberUpdates memberUpdates,
             SuspicionTracker suspicions,
             AntiEntropy antiEntropy,
             MemberAnnouncer announcer,
             JoinHandler joinHandler) {
         this.context = context;
-        this.memberList = memberList;
+        this.memberUpdates = memberUpdates;
 
         this.suspicions = suspicions;
         this.prober = suspicions.prober;
@@ -62,13 +62,13 @@ final class FullView implements ViewStrategy {
             case Message.SyncPull pull -> antiEntropy.onPull(pull, from);
             case Message.MemberRecord record -> antiEntropy.onMemberRecord(record, from);
             case Message.NameConflict conflict ->
-                memberList.self.onNameConflict(conflict.other(), conflict.ageMillis(), from);
-            case Message.ObservedAddress(Address address) -> memberList.self.onObservedAddress(address, from);
+                memberUpdates.self.onNameConflict(conflict.other(), conflict.ageMillis(), from);
+            case Message.ObservedAddress(Address address) -> memberUpdates.self.onObservedAddress(address, from);
             case Message.Overlay overlay -> {} // only for partial views
             case Update.Alive alive -> onAlive(alive, from);
             case Update.Suspect suspect -> suspicions.onSuspect(suspect, from);
             case Update.Failed failed -> suspicions.onFailed(failed, from);
-            case Update.Left left -> memberList.onLeft(left, from);
+            case Update.Left left -> memberUpdates.onLeft(left, from);
         }
     }
 
@@ -76,8 +76,8 @@ final class FullView implements ViewStrategy {
         Member existing = context.table.member(alive.name());
         boolean failed = existing != null && existing.status() == Status.FAILED;
         boolean isNew = existing == null && antiEntropy.isBehind()
-                ? memberList.applyAliveQuietly(alive.member(), alive.hops(), from)
-                : memberList.applyAlive(alive.member(), alive.hops(), from);
+                ? memberUpdates.applyAliveQuietly(alive.member(), alive.hops(), from)
+                : memberUpdates.applyAlive(alive.member(), alive.hops(), from);
         if (alive.hops() == 0) joinHandler.sendObservedAddress(alive.member(), from);
         boolean fromMemberItself =
                 alive.hops() == 0 && from.address().equals(alive.member().address());
@@ -93,13 +93,13 @@ final class FullView implements ViewStrategy {
 
     @Override
     public @Nullable MemberState nextToProbe() {
-        return memberList.nextToProbe(antiEntropy.isCatchingUp());
+        return memberUpdates.nextToProbe(antiEntropy.isCatchingUp());
     }
 
     @Override
     public void onProbeInterval() {
-        memberList.departures.onProbeInterval();
-        memberList.expireTombstones();
+        memberUpdates.departures.onProbeInterval();
+        memberUpdates.expireTombstones();
     }
 
     @Override

@@ -30,7 +30,7 @@ final class JoinHandler {
     private static final int MAX_BATCH = 50_000;
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final Prober prober;
     private final MemberAnnouncer announcer;
     private final Map<Kind, Map<String, Member>> batches = new EnumMap<>(Kind.class); // batches to announce
@@ -38,16 +38,16 @@ final class JoinHandler {
     private long lastGroupAdmittedNanos = Long.MIN_VALUE / 2; // when the last group was admitted
     private int consecutiveGroups;
 
-    JoinHandler(MembershipContext context, MemberList memberList, Prober prober, MemberAnnouncer announcer) {
+    JoinHandler(MembershipContext context, MemberUpdates memberUpdates, Prober prober, MemberAnnouncer announcer) {
         this.context = context;
-        this.memberList = memberList;
+        this.memberUpdates = memberUpdates;
         this.prober = prober;
         this.announcer = announcer;
     }
 
     void onJoin(Message.Join join, ReturnAddress from) {
         Member joiner = join.self();
-        memberList.self.onJoinedThrough(join.to(), from);
+        memberUpdates.self.onJoinedThrough(join.to(), from);
         int row = context.table.row(joiner.name());
         if (row < 0
                 || MemberOrder.isPlausibleSuccessor(
@@ -55,7 +55,7 @@ final class JoinHandler {
             if (row < 0 || isAtAddressOf(context.table.member(row), joiner)) {
                 if (row != context.self.row) admit(joiner, from);
             } else if (row == context.self.row) {
-                memberList.self.challenge(joiner, from);
+                memberUpdates.self.challenge(joiner, from);
             } else if (!context.table.member(row).isLive()) {
                 admit(joiner, from);
             } else {
@@ -107,7 +107,7 @@ final class JoinHandler {
      */
     private void admit(Member joiner, ReturnAddress from) {
         int row = context.table.row(joiner.name());
-        Member existing = memberList.latest(joiner);
+        Member existing = memberUpdates.latest(joiner);
         boolean needsNewGeneration = existing.generation() >= joiner.generation() && !isSameProcess(existing, joiner);
         if (needsNewGeneration && isAtAddressOf(existing, joiner)) {
             // A new process whose clock is behind, or a delayed join that the known one sent before it took its current
@@ -190,7 +190,7 @@ final class JoinHandler {
         for (Member candidate : batch.values()) {
             if (kind == Kind.JOINED) {
                 ReturnAddress to = ReturnAddress.datagram(candidate.address());
-                memberList.applyAliveQuietly(candidate, 0, to);
+                memberUpdates.applyAliveQuietly(candidate, 0, to);
                 sendIfNotLive(candidate, to);
             }
             Member member = context.table.member(candidate.name());
@@ -205,7 +205,7 @@ final class JoinHandler {
 
     /** Sends the table to one joiner immediately. The others are notified shortly after. */
     private void admitNow(Member joiner, ReturnAddress from) {
-        memberList.applyAliveQuietly(joiner, 0, from);
+        memberUpdates.applyAliveQuietly(joiner, 0, from);
         announcer.sendTable(joiner, from);
         sendIfNotLive(joiner, from);
         addToBatch(Kind.JOINED_SINGLY, joiner, context.nowNanos + context.settings.gossipIntervalNanos() / 8);

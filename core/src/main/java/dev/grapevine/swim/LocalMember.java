@@ -35,7 +35,7 @@ final class LocalMember {
     private static final int CONFLICT_TIMEOUT_INTERVALS = 60;
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final SeedList seeds;
     private List<Address> interfaces = List.of(); // set if this node listens on the wildcard address
     private boolean addressConfirmed; // whether a peer has reported one of the listen addresses as our source address
@@ -47,9 +47,9 @@ final class LocalMember {
     private long pausedIncarnation = -1;
     private @Nullable Address reportedConflict; // the conflicting process that was last reported to the application
 
-    LocalMember(MembershipContext context, MemberList memberList, SeedList seeds) {
+    LocalMember(MembershipContext context, MemberUpdates memberUpdates, SeedList seeds) {
         this.context = context;
-        this.memberList = memberList;
+        this.memberUpdates = memberUpdates;
         this.seeds = seeds;
     }
 
@@ -62,7 +62,7 @@ final class LocalMember {
     /** Updates this node's own record and gossips the change. */
     void announce(Member self) {
         Member before = context.self.member;
-        memberList.replace(context.self, self);
+        memberUpdates.replace(context.self, self);
         context.disseminate(new Update.Alive(self, 0));
         if (before.generation() != self.generation() || !before.address().equals(self.address()))
             context.publish(new MembershipEvent.SelfChanged(self, before));
@@ -169,7 +169,7 @@ final class LocalMember {
     void announceLeave() {
         Member self = context.self.member;
         long incarnation = Math.min(Member.MAX_INCARNATION, self.incarnation() + 1);
-        memberList.replace(context.self, self.withStatus(Status.LEFT, incarnation));
+        memberUpdates.replace(context.self, self.withStatus(Status.LEFT, incarnation));
         context.disseminate(new Update.Left(self.name(), self.generation(), incarnation, self.name(), 0));
         context.gossip();
     }
@@ -344,7 +344,7 @@ final class LocalMember {
         List<KnownPeer> peers = new ArrayList<>(KnownPeer.of(winner));
         for (Member member : context.liveMembersExcept(self.name()))
             if (peers.size() < MAX_KNOWN_PEERS) peers.addAll(KnownPeer.of(member));
-        memberList.dropAll("name conflict with " + winner.address());
+        memberUpdates.dropAll("name conflict with " + winner.address());
         seeds.addKnownPeers(peers);
     }
 }

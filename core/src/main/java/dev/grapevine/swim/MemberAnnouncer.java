@@ -39,15 +39,15 @@ final class MemberAnnouncer {
     private static final int MAX_AGE_ROUNDS = 10;
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final AntiEntropy antiEntropy;
     private final LinkedHashMap<Integer, Pending> pending = new LinkedHashMap<>();
     private int sequence;
     private @Nullable Member lastJoiner; // that got the table from this node over TCP
 
-    MemberAnnouncer(MembershipContext context, MemberList memberList, AntiEntropy antiEntropy) {
+    MemberAnnouncer(MembershipContext context, MemberUpdates memberUpdates, AntiEntropy antiEntropy) {
         this.context = context;
-        this.memberList = memberList;
+        this.memberUpdates = memberUpdates;
         this.antiEntropy = antiEntropy;
     }
 
@@ -67,13 +67,13 @@ final class MemberAnnouncer {
         Kind kind = announce.kind();
         List<Member> members = announce.members();
         if (kind == Kind.JOINED)
-            for (Member member : members) if (memberList.self.checkAdmitted(member)) antiEntropy.onJoined(from);
-        if (memberList.self.conflicting() != null) return;
-        for (Member member : announce.others()) if (member.isLive()) memberList.applyAliveQuietly(member, 1, from);
+            for (Member member : members) if (memberUpdates.self.checkAdmitted(member)) antiEntropy.onJoined(from);
+        if (memberUpdates.self.conflicting() != null) return;
+        for (Member member : announce.others()) if (member.isLive()) memberUpdates.applyAliveQuietly(member, 1, from);
         long since = context.nowNanos - MAX_AGE_ROUNDS * context.settings.gossipIntervalNanos();
         boolean fresh = false;
         for (Member member : members) {
-            fresh |= member.isLive() && memberList.applyAliveQuietly(member, 1, from);
+            fresh |= member.isLive() && memberUpdates.applyAliveQuietly(member, 1, from);
             int row = context.table.row(member.name());
             if (kind == Kind.RETURNED) context.queue.discard(member);
             else

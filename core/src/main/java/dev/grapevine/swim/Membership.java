@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The membership protocol of one node: SWIM with Lifeguard, anti-entropy for the member table, seeds, and reconnecting
  * to failed members.
  *
- * <p>This class dispatches inputs. {@link MemberList} merges updates, {@link Prober} probes members, {@link
+ * <p>This class dispatches inputs. {@link MemberUpdates} merges updates, {@link Prober} probes members, {@link
  * SuspicionTracker} declares them failed, {@link AntiEntropy} compares tables, {@link SeedList} finds the cluster,
  * {@link LocalMember} refutes claims about this node, {@link LocalHealth} and {@link FlapDamper} track this node's own
  * condition, and a {@link ViewStrategy} decides whether the table holds all members or a few neighbors.
@@ -103,7 +103,7 @@ public final class Membership {
 
     private final MembershipContext context;
     private final SeedList seeds;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final LocalMember self;
     private final SuspicionTracker suspicions;
     private final Prober prober;
@@ -121,16 +121,16 @@ public final class Membership {
     public Membership(Member self, MembershipSettings settings, RandomGenerator random) {
         context = new MembershipContext(settings, self, random);
         seeds = new SeedList(context);
-        memberList = new MemberList(context, seeds);
-        this.self = memberList.self;
-        suspicions = new SuspicionTracker(context, memberList);
+        memberUpdates = new MemberUpdates(context, seeds);
+        this.self = memberUpdates.self;
+        suspicions = new SuspicionTracker(context, memberUpdates);
         prober = suspicions.prober;
-        antiEntropy = new AntiEntropy(context, memberList, prober);
-        announcer = new MemberAnnouncer(context, memberList, antiEntropy);
-        joinHandler = new JoinHandler(context, memberList, prober, announcer);
+        antiEntropy = new AntiEntropy(context, memberUpdates, prober);
+        announcer = new MemberAnnouncer(context, memberUpdates, antiEntropy);
+        joinHandler = new JoinHandler(context, memberUpdates, prober, announcer);
         view = settings.partialView()
-                ? new PartialView(context, memberList, seeds, prober, antiEntropy)
-                : new FullView(context, memberList, suspicions, antiEntropy, announcer, joinHandler);
+                ? new PartialView(context, memberUpdates, seeds, prober, antiEntropy)
+                : new FullView(context, memberUpdates, suspicions, antiEntropy, announcer, joinHandler);
         context.setView(view);
     }
 
@@ -175,7 +175,7 @@ public final class Membership {
             case MemberCommand.SetListenAddresses(List<Address> interfaces, List<Address> preferred) ->
                 self.setListenAddresses(interfaces, preferred);
             case MemberCommand.ForceLeave(String name) -> {
-                memberList.forceLeave(name);
+                memberUpdates.forceLeave(name);
                 seeds.forgetKnownPeer(name);
             }
         }
@@ -236,11 +236,11 @@ public final class Membership {
                 case Timer.RelayNack(int sequence) -> prober.onRelayTimeout(sequence);
                 case Timer.GossipDue() -> context.gossip();
                 case Timer.MemberTimeout() -> {
-                    MemberState state = memberList.timeouts.fire(context.nowNanos);
+                    MemberState state = memberUpdates.timeouts.fire(context.nowNanos);
                     if (state.member.isLive()) suspicions.expire(state);
-                    else memberList.reap(state);
+                    else memberUpdates.reap(state);
                 }
-                case Timer.ReconnectDue() -> suspicions.reconnect(memberList.reconnects.fire(context.nowNanos));
+                case Timer.ReconnectDue() -> suspicions.reconnect(memberUpdates.reconnects.fire(context.nowNanos));
                 case Timer.SeedDue(int seed) -> seeds.onRetryDue(seed);
                 case Timer.ProvidedSeedsDue() -> seeds.onProvidedSeedsDue();
                 case Timer.AnnounceDue(Message.Announce.Kind kind) -> joinHandler.flushBatch(kind);
@@ -407,7 +407,7 @@ public final class Membership {
 
     /** Returns a counter that changes whenever the result of {@link #members} changes. */
     public long version() {
-        return memberList.version();
+        return memberUpdates.version();
     }
 
     /** Returns Lifeguard's local health score; 0 is healthy. */
@@ -501,7 +501,7 @@ public final class Membership {
 
     /** Returns the evidence for a member's present status, oldest first; empty if the member is unknown. */
     public List<Evidence> why(String name) {
-        return memberList.why(name);
+        return memberUpdates.why(name);
     }
 
     /** Returns when this node first listed each of these names, in epoch milliseconds. A restart of the member does not change that. */

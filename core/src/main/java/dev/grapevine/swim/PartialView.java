@@ -26,7 +26,7 @@ final class PartialView implements ViewStrategy {
     private record LostNeighbor(Member member, long sinceNanos) {}
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final SeedList seeds;
     private final Prober prober;
     private final AntiEntropy antiEntropy;
@@ -38,9 +38,9 @@ final class PartialView implements ViewStrategy {
     private @Nullable Address probedPassive; // a passive peer that has not acked yet
 
     PartialView(
-            MembershipContext context, MemberList memberList, SeedList seeds, Prober prober, AntiEntropy antiEntropy) {
+            MembershipContext context, MemberUpdates memberUpdates, SeedList seeds, Prober prober, AntiEntropy antiEntropy) {
         this.context = context;
-        this.memberList = memberList;
+        this.memberUpdates = memberUpdates;
         this.seeds = seeds;
         this.prober = prober;
         this.antiEntropy = antiEntropy;
@@ -99,7 +99,7 @@ final class PartialView implements ViewStrategy {
     private void onMemberRecord(Member member, ReturnAddress from) {
         Member neighbor = neighborAt(member.address());
         if (neighbor == null) return;
-        if (neighbor.name().equals(member.name())) memberList.applyAliveQuietly(member, 0, from);
+        if (neighbor.name().equals(member.name())) memberUpdates.applyAliveQuietly(member, 0, from);
         else handle(new Input.Unreachable(member.address()));
     }
 
@@ -119,7 +119,7 @@ final class PartialView implements ViewStrategy {
 
     @Override
     public @Nullable MemberState nextToProbe() {
-        return memberList.nextOnRing(); // neighbors have no member list in common, so there is no shared order
+        return memberUpdates.nextOnRing(); // neighbors have no member list in common, so there is no shared order
     }
 
     @Override
@@ -190,7 +190,7 @@ final class PartialView implements ViewStrategy {
                 case HyParView.Effect.NeighborUp(Address peer) -> onNeighborUp(peer);
                 case HyParView.Effect.NeighborDown(Address peer) -> {
                     Member removed = neighborAt(peer);
-                    if (removed != null) memberList.drop(removed.name(), "no longer a neighbor");
+                    if (removed != null) memberUpdates.drop(removed.name(), "no longer a neighbor");
                 }
                 case HyParView.Effect.Isolated() -> seeds.retryAll();
             }
@@ -212,7 +212,7 @@ final class PartialView implements ViewStrategy {
         if (member == null || !member.address().equals(peer)) return; // only a message of the peer brings a link up
         Member before = context.table.member(member.name());
         if (before != null) handle(new Input.Unreachable(before.address())); // the peer has moved
-        memberList.applyAliveQuietly(
+        memberUpdates.applyAliveQuietly(
                 member.withStatus(Status.ALIVE, member.incarnation()), 0, ReturnAddress.datagram(peer));
         context.effects.add(new Membership.Effect.DigestMismatch(peer)); // each may have state that the other lacks
     }

@@ -45,14 +45,14 @@ final class SuspicionTracker {
     final Prober prober;
 
     private final MembershipContext context;
-    private final MemberList memberList;
+    private final MemberUpdates memberUpdates;
     private final ArrayDeque<SuspicionStart> recentSuspicions = new ArrayDeque<>(); // oldest first
     private final ArrayDeque<Long> windowStartsNanos = new ArrayDeque<>(); // those in the self-preservation window
 
-    SuspicionTracker(MembershipContext context, MemberList memberList) {
+    SuspicionTracker(MembershipContext context, MemberUpdates memberUpdates) {
         this.context = context;
-        this.memberList = memberList;
-        prober = new Prober(context, this, memberList.departures);
+        this.memberUpdates = memberUpdates;
+        prober = new Prober(context, this, memberUpdates.departures);
     }
 
     // ---- starting and confirming suspicions ----
@@ -108,7 +108,7 @@ final class SuspicionTracker {
 
     /** Handles a suspicion of this node itself. */
     void onSelfSuspected(long generation, long incarnation, ReturnAddress from) {
-        memberList.self.onClaim(generation, incarnation, Status.SUSPECT, null, from);
+        memberUpdates.self.onClaim(generation, incarnation, Status.SUSPECT, null, from);
     }
 
     private void suspect(MemberState state, long incarnation, String reporter, int hops, ReturnAddress from) {
@@ -190,13 +190,13 @@ final class SuspicionTracker {
             int hops) {
         Member before = state.member;
         recordStart(state, reporter);
-        memberList.replace(state, before.withStatus(Status.SUSPECT, incarnation));
+        memberUpdates.replace(state, before.withStatus(Status.SUSPECT, incarnation));
         Suspicion suspicion = new Suspicion(reporter, context.nowNanos, observations);
         state.suspicion = suspicion;
         state.provenance = context.provenance(state.provenance.from(), hops);
         if (context.health.isSelfPreserving()) suspicion.deferred = true;
         scheduleTimeout(state, suspicion);
-        memberList.publishChange(
+        memberUpdates.publishChange(
                 Kind.SUSPECTED, state, before, evidence(state, suspicion, receivedFrom, hops, cause(state, reporter)));
         context.disseminate(
                 new Update.Suspect(before.name(), before.generation(), incarnation, reporter, hops).forwarded());
@@ -222,7 +222,7 @@ final class SuspicionTracker {
         // In a mass failure, timeouts share wakeups. Otherwise their rate would grow with the cluster.
         long stepNanos = Math.max(1, context.settings.probeIntervalNanos() / MASS_FAILURE_WAKEUPS);
         if (context.table.suspects() >= MASS_FAILURE_SUSPECTS) dueNanos = Math.ceilDiv(dueNanos, stepNanos) * stepNanos;
-        if (state.row >= 0 && state.suspicion != null) memberList.setTimeout(state, dueNanos);
+        if (state.row >= 0 && state.suspicion != null) memberUpdates.setTimeout(state, dueNanos);
     }
 
     /**
@@ -295,7 +295,7 @@ final class SuspicionTracker {
             if (state.suspicion == null) continue;
             state.suspicion.deferred = true;
             long due = state.timeout == null ? Long.MAX_VALUE : state.timeout.atNanos();
-            if (due != Long.MAX_VALUE) memberList.setTimeout(state, due + pauseNanos);
+            if (due != Long.MAX_VALUE) memberUpdates.setTimeout(state, due + pauseNanos);
         }
     }
 
@@ -322,16 +322,16 @@ final class SuspicionTracker {
     void onFailed(Update.Failed update, ReturnAddress from) {
         MemberState state = context.table.state(update.name());
         if (state == context.self) {
-            memberList.self.onClaim(update.generation(), update.incarnation(), Status.FAILED, null, from);
+            memberUpdates.self.onClaim(update.generation(), update.incarnation(), Status.FAILED, null, from);
             return;
         }
         if (state == null || state.member.generation() != update.generation()) return;
         if (!MemberOrder.isOlderThan(state.member, update.generation(), update.incarnation(), Status.FAILED)) return;
         if (!state.member.isLive()) {
             if (state.member.status() == Status.FAILED) {
-                memberList.replace(state, state.member.withStatus(Status.FAILED, update.incarnation()));
+                memberUpdates.replace(state, state.member.withStatus(Status.FAILED, update.incarnation()));
                 context.disseminate(update.forwarded());
-                memberList.scheduleReconnect(state);
+                memberUpdates.scheduleReconnect(state);
             }
             return;
         }
@@ -371,10 +371,10 @@ final class SuspicionTracker {
 
     private void fail(MemberState state, long incarnation, Evidence evidence) {
         Member before = state.member;
-        memberList.replace(state, before.withStatus(Status.FAILED, incarnation));
+        memberUpdates.replace(state, before.withStatus(Status.FAILED, incarnation));
         state.provenance = context.provenance(state.provenance.from(), evidence.hops());
-        memberList.publishChange(Kind.FAILED, state, before, evidence.withStatus(Status.FAILED, incarnation));
-        memberList.onFailed(state);
+        memberUpdates.publishChange(Kind.FAILED, state, before, evidence.withStatus(Status.FAILED, incarnation));
+        memberUpdates.onFailed(state);
     }
 
     private Evidence reportedEvidence(Member member, Update.Failed update, ReturnAddress from) {
@@ -387,21 +387,21 @@ final class SuspicionTracker {
                 ? " without ever having received an ack"
                 : " after " + report.silentMillis() + " ms of silence";
         String reason = report.reporter() + " declared it failed" + silence;
-        return memberList
+        return memberUpdates
                 .evidence(member, report.reporter(), from.address(), update.hops(), reason)
                 .withProbes(report.confirmers(), observations, report.localHealth());
     }
 
     /** Returns the evidence from this node's own probes of a member. */
     Evidence evidence(MemberState state, List<Observation> observations, String reason) {
-        return memberList
+        return memberUpdates
                 .evidence(state.member, context.selfName(), null, 0, reason)
                 .withProbes(List.of(), observations, context.health.score());
     }
 
     private Evidence evidence(
             MemberState state, Suspicion suspicion, @Nullable Address receivedFrom, int hops, String reason) {
-        return memberList
+        return memberUpdates
                 .evidence(state.member, suspicion.reporter(), receivedFrom, hops, reason)
                 .withProbes(suspicion.confirmers(), suspicion.observations, context.health.score());
     }
@@ -411,7 +411,7 @@ final class SuspicionTracker {
     /** Probes a failed member in case it is back, with backoff until it is reaped. */
     void reconnect(MemberState state) {
         prober.probe(state, Prober.Purpose.RECONNECT);
-        memberList.scheduleReconnect(state);
+        memberUpdates.scheduleReconnect(state);
     }
 
     // ---- self-preservation ----

@@ -6,10 +6,11 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Keeps the words that {@code docs/reference/glossary.md} has replaced from coming back. */
+/** Keeps each name to one meaning, and the words that {@code docs/reference/glossary.md} has replaced from coming back. */
 class GlossaryTest {
     private static final Pattern WORD_BOUNDARY = Pattern.compile("[^A-Za-z]+|(?<=[a-z])(?=[A-Z])");
 
@@ -28,6 +29,15 @@ class GlossaryTest {
         assertThat(texts(paths).filter(file -> words(file).anyMatch(replaced.asMatchPredicate())))
                 .as("files that should say: " + replacement)
                 .isEmpty();
+    }
+
+    /** A rumor is the same thing in the API and in the protocol. */
+    @Test
+    void unrelatedClassesOfTheLibraryHaveDifferentNames() {
+        Stream<String> names = texts("(core|node|coordination)/src/main/java/.*/[A-Z]\\w*\\.java")
+                .map(file -> file.getFileName().toString());
+
+        assertThat(names.filter(name -> !name.equals("Rumor.java"))).isNotEmpty().doesNotHaveDuplicates();
     }
 
     private static Stream<Path> texts(String paths) {

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A ring that this node has opened: follows the member list, runs the {@link OwnershipStrategy} and publishes its outcome. */
-final class LocalRing {
+final class RingInstance {
     /** Reading takes O(N) time, so a burst of changes is read at once. A choice between CPU time and delay. */
     private static final long READ_NANOS_PER_MEMBER = 250_000;
 
@@ -38,7 +38,7 @@ final class LocalRing {
     private RingEvent.@Nullable Changed published;
     private Deadline publishedUntil = Deadline.PAST;
 
-    LocalRing(String name, RingSettings settings, RingContext context) {
+    RingInstance(String name, RingSettings settings, RingContext context) {
         this.name = name;
         this.settings = settings;
         ownership = settings.expected() > 0

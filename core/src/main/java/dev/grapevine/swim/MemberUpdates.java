@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** This node's member list. Merges updates from any source and publishes the resulting changes. */
-final class MemberList {
+/** Merges updates from any source into this node's member list, and publishes the resulting changes. */
+final class MemberUpdates {
     private static final int MAX_FAILED = 10_000; // beyond this, the longest-failed member is reaped
     private static final int MAX_TOMBSTONES = 1_000; // tombstones kept after a member was reaped
     // A choice: a day covers a host that is suspended overnight, and reaps nobody meanwhile.
@@ -43,7 +43,7 @@ final class MemberList {
     private final LinkedHashSet<MemberState> aliveWithHistory = new LinkedHashSet<>(); // least recently changed first
     private long version;
 
-    MemberList(MembershipContext context, SeedList seeds) {
+    MemberUpdates(MembershipContext context, SeedList seeds) {
         this.context = context;
         timeouts = new MemberTimers(context.timers, new Timer.MemberTimeout(), 0);
         // At most one such probe per half interval, however many members have failed.

@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /** Checks what the application passes in. */
-final class Arguments {
-    private Arguments() {}
+final class GroupArguments {
+    private GroupArguments() {}
 
     static String name(String what, String name) {
         Wire.checkName(what, name, GroupMachine.MAX_NAME_BYTES);
