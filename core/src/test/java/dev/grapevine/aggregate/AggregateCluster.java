@@ -16,8 +16,8 @@ final class AggregateCluster {
     AggregateCluster(int cyclesPerEpoch, double loss, long latencyNanos, long seed) {
         net = new ProtocolNet<>(
                 AggregateMessage::decode, (self, random) -> new Aggregator(cyclesPerEpoch, random), seed);
-        net.loss(loss);
-        net.delay(latencyNanos, latencyNanos);
+        net.network().loss(loss);
+        net.network().delay(latencyNanos, latencyNanos);
     }
 
     int add(double value) {

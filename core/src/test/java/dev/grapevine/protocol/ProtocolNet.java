@@ -1,5 +1,6 @@
 package dev.grapevine.protocol;
 
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.coordinates.engine.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
@@ -20,8 +21,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
-import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -31,9 +30,8 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many nodes of a single {@link Protocol} in simulated time. Messages travel as bytes. Datagrams can be lost,
- * duplicated and reordered. Streams preserve order and fail if the peer is unreachable. Runs are deterministic for a
- * seed.
+ * Runs many nodes of a single {@link Protocol} on a {@link VirtualNetwork}. Messages travel as bytes. Streams fail if the
+ * peer is unreachable.
  *
  * <p>Membership is accurate but delayed: each node learns of a change within {@link #detectionDelay}, and a node behind
  * a partition counts as failed. Nodes {@link #probeInterval} each other and compare digests, like real nodes.
@@ -83,39 +81,13 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     /** An event that a node published. */
     public record Published(int node, long atNanos, Event event) {}
 
-    private sealed interface Action {
-        record Tick() implements Action {}
-
-        record Probe() implements Action {}
-
-        record MembershipUpdate() implements Action {}
-
-        record StreamFailure(int peer) implements Action {}
-
-        /**
-         * A message in flight. {@code stream} is the number of the connection between the two nodes, which increases
-         * with each stream failure; -1 for a datagram.
-         */
-        record Arrival(int from, byte[] bytes, int stream) implements Action {}
-    }
-
-    private record Scheduled(long atNanos, long order, int node, int generation, Action action)
-            implements Comparable<Scheduled> {
-        @Override
-        public int compareTo(Scheduled other) {
-            int byTime = Long.compare(atNanos, other.atNanos);
-            return byTime == 0 ? Long.compare(order, other.order) : byTime;
-        }
-    }
-
     private final class Node implements ProtocolContext {
         final int index;
         final SplittableGenerator random;
         Member self;
         P machine;
         boolean up = true;
-        int group;
-        long nextTickNanos = Long.MAX_VALUE;
+        final VirtualNetwork.Alarm alarm = network.alarm(() -> whenRunning(this, () -> handle(this, new Input.Tick<>())));
         long membershipUpdateAtNanos = Long.MIN_VALUE;
         long pausedUntilNanos;
         long suspendedNanos; // total time suspended, by which its monotonic clock lags
@@ -135,12 +107,12 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
         @Override
         public long nowNanos() {
-            return nowNanos - suspendedNanos;
+            return network.nowNanos() - suspendedNanos;
         }
 
         @Override
         public long epochMillis() {
-            return nowNanos / 1_000_000 + skewMillis;
+            return network.nowNanos() / 1_000_000 + skewMillis;
         }
 
         @Override
@@ -209,22 +181,14 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private final Map<String, Integer> indexByName =
             new HashMap<>(); // No map here is iterated, so hash order cannot affect a run.
     private final Map<Integer, List<Member>> groupViews = new HashMap<>(); // by partition group
-    private final Map<Long, Long> lastStreamArrivalNanos = new HashMap<>(); // by node pair; keeps streams in order
     private final Map<Long, Integer> streamFailures = new HashMap<>(); // by node pair
     private final Map<Long, Reply> replies = new HashMap<>(); // by command id
-    private final PriorityQueue<Scheduled> queue = new PriorityQueue<>();
+    private final VirtualNetwork network;
     private final List<Published> events = new ArrayList<>();
     private Observer<M> observer = new Observer<>() {};
-    private BiPredicate<Integer, Integer> packetFilter = (from, to) -> true;
-    private double lossRate;
-    private double duplicationRate;
-    private long minDelayNanos = 200_000;
-    private long maxDelayNanos = 5_000_000;
     private long detectionDelayNanos;
     private boolean reportsChanges = true;
     private long probeIntervalNanos = 1_000_000_000L;
-    private long nowNanos;
-    private long order;
     private long lastCommandId;
     private long messages;
     private long bytes;
@@ -239,6 +203,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         this.factory = factory;
         random = (SplittableGenerator)
                 RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
+        network = new VirtualNetwork(random);
     }
 
     /** Returns the members at the {@code length} positions after {@code start} on the ring of name hashes, in that order. */
@@ -252,25 +217,9 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     // ---- the network
 
-    /** Drops the datagrams for which this predicate over sender and receiver is false. */
-    public void packetFilter(BiPredicate<Integer, Integer> packetFilter) {
-        this.packetFilter = packetFilter;
-    }
-
-    /** Sets the packet loss rate. */
-    public void loss(double rate) {
-        lossRate = rate;
-    }
-
-    /** Sets the packet duplication rate. */
-    public void duplicates(double rate) {
-        duplicationRate = rate;
-    }
-
-    /** Sets the shortest and longest delay of a message; 0.2 to 5 ms by default. */
-    public void delay(long minDelayNanos, long maxDelayNanos) {
-        this.minDelayNanos = minDelayNanos;
-        this.maxDelayNanos = maxDelayNanos;
+    /** Returns the links, to change their delay or loss. Partition the nodes with {@link #partition}, so that they notice. */
+    public VirtualNetwork network() {
+        return network;
     }
 
     /** Sets the maximum delay until a node learns of a membership change; 0 by default. */
@@ -332,21 +281,21 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         node.up = true;
         node.members = List.of();
         node.snapshotStale = true;
-        node.nextTickNanos = Long.MAX_VALUE;
+        node.alarm.cancel();
         onStarted(node);
     }
 
     private void onStarted(Node node) {
         node.clock.update(node.epochMillis(), node.nowNanos());
         if (probeIntervalNanos > 0)
-            schedule(nowNanos + 1 + node.random.nextLong(probeIntervalNanos), node, new Action.Probe());
+            schedule(network.nowNanos() + 1 + node.random.nextLong(probeIntervalNanos), node, () -> runProbe(node));
         membershipChanged();
         scheduleTick(node);
     }
 
     /** Pauses a node's process, like SIGSTOP. Its messages are queued. */
     public void pause(int node, long nanos) {
-        nodes.get(node).pausedUntilNanos = nowNanos + nanos;
+        nodes.get(node).pausedUntilNanos = network.nowNanos() + nanos;
     }
 
     /** Suspends a node's host. Its monotonic clock stops but the wall clock does not, and messages are lost. */
@@ -357,7 +306,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     /** Moves node {@code i} to group {@code groups[i % groups.length]}. No message passes between groups. */
     public void partition(int... groups) {
-        for (Node node : nodes) node.group = groups[node.index % groups.length];
+        network.partition(groups);
         membershipChanged();
     }
 
@@ -369,7 +318,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     /** Breaks the stream from one node to another, with the loss of all messages on it. */
     public void breakStream(int from, int to) {
         streamFailures.merge(pair(from, to), 1, Integer::sum);
-        schedule(nowNanos, nodes.get(from), new Action.StreamFailure(to));
+        failStream(nodes.get(from), to, 0);
     }
 
     private int streamFailures(int from, int to) {
@@ -412,10 +361,10 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private void membershipChanged() {
         groupViews.clear();
         for (Node node : nodes) {
-            long at = nowNanos + (detectionDelayNanos == 0 ? 0 : random.nextLong(detectionDelayNanos + 1));
+            long at = network.nowNanos() + (detectionDelayNanos == 0 ? 0 : random.nextLong(detectionDelayNanos + 1));
             if (at == node.membershipUpdateAtNanos) continue;
             node.membershipUpdateAtNanos = at;
-            schedule(at, node, new Action.MembershipUpdate());
+            network.at(at, () -> whenRunning(node, () -> updateMembership(node)));
         }
     }
 
@@ -423,7 +372,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         return groupViews.computeIfAbsent(group, ignored -> {
             List<Member> members = new ArrayList<>(nodes.size());
             for (Node node : nodes) {
-                boolean reachable = node.up && node.group == group;
+                boolean reachable = node.up && network.group(node.index) == group;
                 members.add(reachable ? node.self : node.self.withStatus(Status.FAILED, node.self.incarnation()));
             }
             return members;
@@ -433,7 +382,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private void updateMembership(Node node) {
         node.membershipUpdateAtNanos = Long.MIN_VALUE;
         List<Member> before = node.members;
-        List<Member> current = groupView(node.group);
+        List<Member> current = groupView(network.group(node.index));
         node.members = current;
         node.snapshotStale = true;
         node.liveCount = 0;
@@ -450,7 +399,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         if (!after.isLive()) kind = Kind.FAILED;
         else if (before != null && !before.isLive()) kind = Kind.RETURNED;
         Evidence evidence = new Evidence(
-                nowNanos, after.status(), after.incarnation(), after.name(), List.of(), List.of(), 0, null, 0, "");
+                network.nowNanos(), after.status(), after.incarnation(), after.name(), List.of(), List.of(), 0, null, 0, "");
         return new MemberChanged(kind, after, before, evidence);
     }
 
@@ -479,72 +428,29 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     /** Advances time by {@code nanos}. */
     public void run(long nanos) {
-        runUntil(nowNanos + nanos);
+        runUntil(network.nowNanos() + nanos);
     }
 
     /** Advances time to {@code untilNanos}. */
     public void runUntil(long untilNanos) {
-        for (Scheduled next; (next = queue.peek()) != null && next.atNanos() <= untilNanos; ) {
-            queue.remove();
-            nowNanos = next.atNanos();
-            dispatch(next);
-        }
-        nowNanos = Math.max(nowNanos, untilNanos);
+        network.runUntil(untilNanos);
     }
 
     /** Advances time until the condition holds, by at most {@code timeoutNanos}. Returns whether it holds. */
     public boolean runUntil(BooleanSupplier condition, long timeoutNanos) {
-        long end = nowNanos + timeoutNanos;
-        while (!condition.getAsBoolean()) {
-            Scheduled next = queue.peek();
-            if (next == null || next.atNanos() > end) return false;
-            runUntil(next.atNanos());
-        }
-        return true;
-    }
-
-    private void dispatch(Scheduled entry) {
-        Node node = nodes.get(entry.node());
-        if (entry.action() instanceof Action.Arrival(int from, byte[] bytes, int stream)
-                && stream >= 0
-                && (!node.up || nodes.get(from).group != node.group)) breakStream(from, node.index);
-        if (!node.up) return;
-        if (nowNanos < node.pausedUntilNanos) {
-            if (node.suspendedNanos > 0 && entry.action() instanceof Action.Arrival) return;
-            schedule(node.pausedUntilNanos, node, entry.generation(), entry.action());
-            return;
-        }
-        boolean sameGeneration = entry.generation() == node.self.generation();
-        switch (entry.action()) {
-            case Action.Tick() -> {
-                if (!sameGeneration || node.nextTickNanos > nowNanos) return;
-                node.nextTickNanos = Long.MAX_VALUE;
-                handle(node, new Input.Tick<>());
-            }
-            case Action.Probe() -> {
-                if (!sameGeneration || probeIntervalNanos == 0) return;
-                schedule(nowNanos + probeIntervalNanos, node, new Action.Probe());
-                runProbe(node);
-            }
-            case Action.MembershipUpdate() -> updateMembership(node);
-            case Action.StreamFailure(int peer) -> {
-                if (sameGeneration) handle(node, new Input.SendFailed<>(address(peer)));
-            }
-            case Action.Arrival(int from, byte[] encoded, int stream) -> {
-                if (nodes.get(from).group == node.group && (stream < 0 || stream == streamFailures(from, node.index)))
-                    handle(node, new Input.Received<>(address(from), decoder.apply(ByteBuffer.wrap(encoded))));
-            }
-        }
+        return network.runUntil(condition, timeoutNanos);
     }
 
     private void runProbe(Node node) {
+        if (probeIntervalNanos == 0) return;
+        schedule(network.nowNanos() + probeIntervalNanos, node, () -> runProbe(node));
         List<Address> sampled = node.samplePeers(1);
         if (sampled.isEmpty()) return;
         Node peer = nodes.get(index(sampled.getFirst()));
-        if (!peer.up || peer.group != node.group) return;
+        if (!reaches(node, peer)) return;
         if (node.machine instanceof TopicProtocol || node.machine instanceof CoordinateProtocol) {
             handle(node, new Input.BeforeProbe<>(peer.self.address()));
-            long roundTripNanos = 2 * (minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1));
+            long roundTripNanos = 2 * network.nextDelayNanos();
             handle(node, new Input.RttMeasured<>(peer.self, roundTripNanos));
         }
         if (node.machine.digest(node.nowNanos()) == peer.machine.digest(peer.nowNanos())) return;
@@ -569,11 +475,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     private void scheduleTick(Node node) {
         long deadline = node.machine.nextDeadlineNanos();
-        if (deadline == Long.MAX_VALUE) return;
-        long next = Math.max(nowNanos, deadline + node.suspendedNanos);
-        if (next >= node.nextTickNanos) return;
-        node.nextTickNanos = next;
-        schedule(next, node, new Action.Tick());
+        if (deadline != Long.MAX_VALUE) node.alarm.ringBy(deadline + node.suspendedNanos);
     }
 
     private void perform(Node node, Effect<M> effect) {
@@ -585,7 +487,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
             case Effect.AnnounceRings<M> rings -> throw new AssertionError("rings are tested on the testkit");
             case Effect.NewGeneration<M>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<M>(Event event) -> {
-                events.add(new Published(node.index, nowNanos, event));
+                events.add(new Published(node.index, network.nowNanos(), event));
                 observer.published(node.index, event);
             }
             case Effect.Complete<M>(long id, Object result) -> reply(id).result = result;
@@ -608,31 +510,47 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         observer.sent(from.index, to, message, encoded.capacity());
         if (to < 0 || to >= nodes.size()) return;
         Node peer = nodes.get(to);
-        long at = nowNanos + minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1);
-        Action arrival =
-                new Action.Arrival(from.index, encoded.array(), byStream ? streamFailures(from.index, to) : -1);
-        if (byStream) {
-            if (!peer.up || peer.group != from.group) {
-                schedule(at, from, new Action.StreamFailure(to));
-                return;
-            }
-            long pair = pair(from.index, to);
-            at = Math.max(at, lastStreamArrivalNanos.getOrDefault(pair, 0L) + 1);
-            lastStreamArrivalNanos.put(pair, at);
-            schedule(at, peer, arrival);
-            return;
+        byte[] array = encoded.array();
+        Runnable receive = () -> handle(peer, new Input.Received<>(address(from.index), decoder.apply(ByteBuffer.wrap(array))));
+        if (!byStream) network.sendDatagram(from.index, to, () -> arrive(peer, receive));
+        else if (!reaches(from, peer)) failStream(from, to, network.nextDelayNanos());
+        else {
+            int stream = streamFailures(from.index, to);
+            network.sendOnStream(from.index, to, () -> {
+                if (!reaches(from, peer)) breakStream(from.index, to);
+                arrive(peer, () -> {
+                    if (stream == streamFailures(from.index, to)) receive.run();
+                });
+            });
         }
-        if (!packetFilter.test(from.index, to) || lossRate > 0 && random.nextDouble() < lossRate) return;
-        schedule(at, peer, arrival);
-        if (duplicationRate > 0 && random.nextDouble() < duplicationRate) schedule(at + maxDelayNanos, peer, arrival);
     }
 
-    private void schedule(long atNanos, Node node, Action action) {
-        schedule(atNanos, node, node.self.generation(), action);
+    private boolean reaches(Node from, Node to) {
+        return to.up && network.connects(from.index, to.index);
     }
 
-    private void schedule(long atNanos, Node node, long generation, Action action) {
-        queue.add(new Scheduled(atNanos, order++, node.index, (int) generation, action));
+    private void failStream(Node from, int to, long afterNanos) {
+        schedule(nowNanos() + afterNanos, from, () -> handle(from, new Input.SendFailed<>(address(to))));
+    }
+
+    /** A suspended host loses what a paused process finds in its buffers. */
+    private void arrive(Node node, Runnable receive) {
+        if (node.suspendedNanos == 0 || nowNanos() >= node.pausedUntilNanos) whenRunning(node, receive);
+    }
+
+    /** Runs an action once the node is not paused, unless it is down by then. */
+    private void whenRunning(Node node, Runnable action) {
+        if (!node.up) return;
+        if (nowNanos() < node.pausedUntilNanos) network.at(node.pausedUntilNanos, () -> whenRunning(node, action));
+        else action.run();
+    }
+
+    /** Schedules an action for the present process of a node. */
+    private void schedule(long atNanos, Node node, Runnable action) {
+        long generation = node.self.generation();
+        network.at(atNanos, () -> whenRunning(node, () -> {
+            if (node.self.generation() == generation) action.run();
+        }));
     }
 
     // ---- accessors
@@ -667,7 +585,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     public long nowNanos() {
-        return nowNanos;
+        return network.nowNanos();
     }
 
     /** Returns the number of messages sent, including lost ones. */

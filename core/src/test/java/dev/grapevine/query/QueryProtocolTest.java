@@ -33,7 +33,7 @@ class QueryProtocolTest {
         long lastQueryId;
 
         Cluster(int size) {
-            net.delay(MS, MS);
+            net.network().delay(MS, MS);
             net.probeInterval(0);
             net.observe(new ProtocolNet.Observer<>() {
                 @Override
@@ -93,14 +93,14 @@ class QueryProtocolTest {
     @Test
     void relaysRouteRequestAndResponseAroundABrokenLink() {
         Cluster cluster = new Cluster(20);
-        cluster.net.packetFilter((from, to) -> !(from == 0 && to == 7 || from == 7 && to == 0));
+        cluster.net.network().packetFilter((from, to) -> !(from == 0 && to == 7 || from == 7 && to == 0));
         assertThat(cluster.result(Map.of(), 20_000 * MS).responses()).hasSize(20);
     }
 
     @Test
     void lostRequestsAreRetried() {
         Cluster cluster = new Cluster(100);
-        cluster.net.loss(0.1);
+        cluster.net.network().loss(0.1);
         QueryProtocol.Result result = cluster.result(Map.of(), 20_000 * MS);
         assertThat(result.acknowledged()).hasSize(100);
         assertThat(result.responses()).hasSizeGreaterThanOrEqualTo(90); // a response may be lost after its ack
@@ -109,7 +109,7 @@ class QueryProtocolTest {
     @Test
     void aQueryStaysWithinMaxMessagesPerMember() {
         Cluster cluster = new Cluster(30);
-        cluster.net.packetFilter((from, to) -> to != 0); // no response arrives, so the sender uses all its retries
+        cluster.net.network().packetFilter((from, to) -> to != 0); // no response arrives, so the sender uses all its retries
         assertThat(cluster.result(Map.of(), 60_000 * MS).responses()).hasSize(1); // the sender's own response
         assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MAX_MESSAGES_PER_MEMBER);
     }

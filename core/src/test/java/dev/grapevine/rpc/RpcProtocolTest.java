@@ -63,7 +63,7 @@ class RpcProtocolTest {
     @Test
     void framesLostOverUdpAreRetransmittedOverTcp() {
         startEchoNodes();
-        net.loss(1);
+        net.network().loss(1);
         var reply = net.submit(0, request(1, "hello"));
         net.run(SECOND / 5);
         assertThat(reply.isDone()).isFalse();
@@ -86,7 +86,7 @@ class RpcProtocolTest {
     void aRetransmittedRequestKeepsItsDeadline() {
         addNodes(net, 2);
         net.run(SECOND);
-        net.loss(1);
+        net.network().loss(1);
         net.submit(0, request(1, "hello"));
         net.run(SECOND);
         assertThat(((RequestReceived) net.events().getFirst().event()).deadlineNanos())
@@ -233,8 +233,8 @@ class RpcProtocolTest {
         int nodes = 2 + random.nextInt(4);
         addNodes(net, nodes);
         net.detectionDelay(random.nextLong(2 * SECOND));
-        net.loss(random.nextInt(3) * 0.1);
-        net.duplicates(random.nextInt(2) * 0.1);
+        net.network().loss(random.nextInt(3) * 0.1);
+        net.network().duplicates(random.nextInt(2) * 0.1);
         net.run(3 * SECOND);
         List<SentRequest> sent = new ArrayList<>();
         for (int i = 0; i < 200; i++) {

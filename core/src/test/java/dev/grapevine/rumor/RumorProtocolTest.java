@@ -202,7 +202,7 @@ class RumorProtocolTest {
     @MethodSource("seeds")
     void everyRumorIsDeliveredOnceAndThenTrafficStops(long seed) {
         RumorNet cluster = new RumorNet(100, RumorNet.quietWhenIdle(), seed);
-        cluster.net.loss(0.1);
+        cluster.net.network().loss(0.1);
         for (int i = 0; i < 5; i++) cluster.publish(i * 7, 200);
         cluster.runRounds(200);
         long messages = cluster.net.messages();

@@ -40,7 +40,7 @@ class RumorTheoryTest {
                         synchronous ? PERIOD - 1 : random.nextLong(PERIOD),
                         1000),
                 seed);
-        net.net.delay(0, 0);
+        net.net.network().delay(0, 0);
         net.net.probeInterval(0);
         return net;
     }

@@ -3,6 +3,7 @@ package dev.grapevine.stack;
 import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.random;
 
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Command;
@@ -27,38 +28,33 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Complete nodes in simulated time, on a lossless network with a delay of 1 ms. */
+/** Complete nodes on a lossless {@link VirtualNetwork} with a delay of 1 ms. */
 class NodeNet {
     static final long SECOND = 1_000_000_000L;
     private static final long DELAY_NANOS = 1_000_000;
-
-    private record Arrival(long atNanos, long order, int to, Input input) implements Comparable<Arrival> {
-        @Override
-        public int compareTo(Arrival other) {
-            int byTime = Long.compare(atNanos, other.atNanos);
-            return byTime == 0 ? Long.compare(order, other.order) : byTime;
-        }
-    }
 
     /** One end of a stream. */
     private record StreamEnd(int node, long stream) {}
 
     final List<NodeMachine> nodes = new ArrayList<>();
-    private final PriorityQueue<Arrival> inFlight = new PriorityQueue<>();
+    private final VirtualNetwork network = VirtualNetwork.withDelay(DELAY_NANOS);
+    private final List<VirtualNetwork.Alarm> alarms = new ArrayList<>();
     private final Map<StreamEnd, StreamEnd> streams = new HashMap<>(); // never iterated, so hash order does not matter
     private final Set<StreamEnd> greeted = new HashSet<>();
     private final Effects effects = new Effects();
     int isolated = -1; // no packet reaches or leaves this node
-    private long now;
-    private long order;
+    private long lastId;
 
     /** Starts {@code size} nodes, which join through the first one. */
     NodeNet(int size, @Nullable EncryptionKeys keys) {
-        for (int i = 0; i < size; i++) nodes.add(new NodeMachine(settings(i, keys), random(i)));
+        for (int i = 0; i < size; i++) {
+ int node = i;
+ nodes.add(new NodeMachine(settings(i, keys), random(i)));
+ alarms.add(network.alarm(() -> handle(node, new Input.Tick())));
+ }
         for (int i = 0; i < size; i++) {
             handle(i, new Input.Tick());
             if (i > 0) command(i, new MemberCommand.Join(List.of(address(1).toString())));
@@ -101,7 +97,7 @@ class NodeNet {
     void published(int node, Event event) {}
 
     void command(int node, Command command) {
-        handle(node, new Input.CommandReceived(++order, command));
+        handle(node, new Input.CommandReceived(++lastId, command));
     }
 
     /** Sends a datagram. */
@@ -111,7 +107,7 @@ class NodeNet {
 
     /** Sends packets on a new stream and closes it. */
     void sendByStream(int from, int to, byte[]... packets) {
-        long stream = - ++order;
+        long stream = - ++lastId;
         schedule(to, 1, new Input.StreamAccepted(stream, address(from + 1)));
         schedule(to, 1, new Input.StreamBytes(stream, TestPackets.clientHello("c")));
         for (byte[] packet : packets) {
@@ -130,11 +126,11 @@ class NodeNet {
     }
 
     private void schedule(int to, int hops, Input input) {
-        inFlight.add(new Arrival(now + hops * DELAY_NANOS, order++, to, input));
+        network.after(hops * DELAY_NANOS, () -> handle(to, input));
     }
 
     private void handle(int node, Input input) {
-        nodes.get(node).handle(input, now, effects);
+        nodes.get(node).handle(input, network.nowNanos(), effects);
         List<Effect> copies = new ArrayList<>();
         for (Effect effect : effects.list())
             copies.add(
@@ -147,6 +143,7 @@ class NodeNet {
                     });
         effects.clear();
         for (Effect effect : copies) perform(node, effect);
+        alarms.get(node).ringBy(nodes.get(node).nextDeadlineNanos());
     }
 
     private static ByteBuffer copy(ByteBuffer bytes) {
@@ -164,7 +161,7 @@ class NodeNet {
                     schedule(node, 1, new Input.StreamClosed(stream, CloseReason.TIMED_OUT));
                     return;
                 }
-                StreamEnd peer = new StreamEnd(node(to), - ++order);
+                StreamEnd peer = new StreamEnd(node(to), - ++lastId);
                 streams.put(new StreamEnd(node, stream), peer);
                 streams.put(peer, new StreamEnd(node, stream));
                 schedule(peer.node(), 1, new Input.StreamAccepted(peer.stream(), address(node + 1)));
@@ -196,24 +193,6 @@ class NodeNet {
     }
 
     void run(long nanos) {
-        long until = now + nanos;
-        while (true) {
-            int dueNode = -1;
-            long next = inFlight.isEmpty() ? Long.MAX_VALUE : inFlight.peek().atNanos();
-            for (int i = 0; i < nodes.size(); i++) {
-                if (nodes.get(i).nextDeadlineNanos() >= next) continue;
-                next = nodes.get(i).nextDeadlineNanos();
-                dueNode = i;
-            }
-            if (next > until) break;
-            now = Math.max(now, next);
-            if (dueNode >= 0) {
-                handle(dueNode, new Input.Tick());
-            } else {
-                Arrival arrival = inFlight.remove();
-                handle(arrival.to(), arrival.input());
-            }
-        }
-        now = until;
+        network.run(nanos);
     }
 }

@@ -31,7 +31,7 @@ class TreeBroadcastTest {
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(nodes);
-        net.delay(1_000_000, 1_000_000);
+        net.network().delay(1_000_000, 1_000_000);
         net.run(1_000_000_000L);
         List<Integer> receivers = new ArrayList<>();
         net.observe(new ProtocolNet.Observer<>() {

@@ -91,9 +91,9 @@ final class Chaos {
                 Stream.generate(() -> new StateStore(spareOrigins)).limit(nodes).toList());
         cluster.datagramBytes = 400;
         RandomGenerator random = cluster.random();
-        cluster.loss = random.nextDouble() * (hasDuplicates ? 0.25 : 0.5);
-        cluster.duplicates = hasDuplicates ? 0.3 + random.nextDouble() * 0.6 : random.nextDouble() * 0.2;
-        cluster.maxDelayNanos = 1_000_000 + random.nextLong((hasDuplicates ? 4 : 2) * INTERVAL);
+        cluster.network.loss(random.nextDouble() * (hasDuplicates ? 0.25 : 0.5));
+        cluster.network.duplicates(hasDuplicates ? 0.3 + random.nextDouble() * 0.6 : random.nextDouble() * 0.2);
+        cluster.network.delay(200_000, 1_000_000 + random.nextLong((hasDuplicates ? 4 : 2) * INTERVAL));
         for (int i = 0; i < nodes; i++) cluster.skewMillis[i] = random.nextLong(200_000) - 100_000;
         List<Snapshot> disks = new ArrayList<>();
         for (int i = 0; i < nodes; i++) disks.add(Stores.snapshot(new StateStore()));
@@ -120,7 +120,7 @@ final class Chaos {
             cluster.runFor(random.nextLong(8 * INTERVAL));
             checkNothingIsLost(cluster);
         }
-        cluster.loss = 0;
+        cluster.network.loss(0);
         cluster.heal();
         for (int i = 0; i < nodes; i++) if (!cluster.up[i]) cluster.restart(i, new StateStore(spareOrigins));
         cluster.runUntilConverged(300 * StateCluster.SECOND);
@@ -132,7 +132,7 @@ final class Chaos {
         for (StateReplica node : cluster.nodes) {
             String lost = cluster.history.findLost(node.store());
             if (!lost.isEmpty())
-                throw new AssertionError(node.nodeStateOrigin() + " at " + cluster.nowNanos + ": " + lost);
+                throw new AssertionError(node.nodeStateOrigin() + " at " + cluster.network.nowNanos() + ": " + lost);
         }
     }
 }

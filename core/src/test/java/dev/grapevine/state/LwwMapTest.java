@@ -41,8 +41,8 @@ class LwwMapTest {
     void theNewestWriteOrRemovalWins(long seed) {
         StateCluster cluster = new StateCluster(5, StateCluster.settings(INTERVAL), seed);
         RandomGenerator random = cluster.random();
-        cluster.loss = 0.3;
-        cluster.duplicates = 0.2;
+        cluster.network.loss(0.3);
+        cluster.network.duplicates(0.2);
         Map<StateKey, Integer> newest = new TreeMap<>();
         for (int step = 1; step <= 120; step++) {
             if (random.nextInt(15) == 0) cluster.partition(0, 1);
@@ -54,7 +54,7 @@ class LwwMapTest {
             cluster.runFor(2_000_000 + random.nextLong(4 * INTERVAL));
         }
         cluster.heal();
-        cluster.loss = 0; // with no further writes, only heartbeats detect the earlier losses
+        cluster.network.loss(0); // with no further writes, only heartbeats detect the earlier losses
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         for (StateReplica node : cluster.nodes) {
             newest.forEach((key, value) ->

@@ -55,7 +55,7 @@ class ScuttlebuttExperimentTest {
                     int owner = owners.getOrDefault(update.origin(), 0);
                     if (update.version() <= versions[owner]) continue;
                     versions[owner] = (int) update.version();
-                    writtenAt[owner][versions[owner]] = cluster.nowNanos - SECOND / 10;
+                    writtenAt[owner][versions[owner]] = cluster.network.nowNanos() - SECOND / 10;
                 }
             }
             double max = 0;
@@ -65,7 +65,7 @@ class ScuttlebuttExperimentTest {
                 for (int owner = 0; owner < nodes; owner++) {
                     int visibleVersion = (int) node.store().visibleVersion(cluster.nodes[owner].nodeStateOrigin());
                     if (visibleVersion >= versions[owner]) continue;
-                    double age = (cluster.nowNanos - writtenAt[owner][visibleVersion + 1]) / (double) SECOND;
+                    double age = (cluster.network.nowNanos() - writtenAt[owner][visibleVersion + 1]) / (double) SECOND;
                     max = Math.max(max, age);
                     sum += age;
                     stale++;

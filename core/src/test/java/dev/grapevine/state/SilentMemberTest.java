@@ -76,7 +76,7 @@ class SilentMemberTest {
         cluster.inject(
                 1, new Input.Received<>(StateCluster.address(2), new StateMessage.Offer(List.of(version), true)));
         cluster.put(0, StateKey.shared("m", "large"), new byte[100_000]);
-        cluster.runFor(3 * cluster.maxDelayNanos);
+        cluster.runFor(3 * cluster.network.maxDelayNanos());
         assertThat(cluster.isConverged()).isTrue();
     }
 }

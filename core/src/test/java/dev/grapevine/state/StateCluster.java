@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import java.util.Arrays;
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
@@ -13,14 +15,12 @@ import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.wire.Hash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -28,24 +28,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicas in simulated time. Their messages travel as bytes. Datagrams are lost, duplicated and reordered. Streams
- * preserve order and lose their messages across a partition. Each node learns of membership changes after its own
- * random delay.
+ * Replicas on a {@link VirtualNetwork}, with disks and a check of invariants. Their messages travel as bytes. Streams lose
+ * their messages across a partition. Each node learns of membership changes after its own random delay.
  */
 final class StateCluster {
     static final long SECOND = 1_000_000_000L;
-
-    private sealed interface SimEvent {
-        long atNanos();
-
-        long order();
-
-        record Tick(long atNanos, long order, int node, int generation) implements SimEvent {}
-
-        record Delivery(long atNanos, long order, int from, int to, byte[] bytes, boolean stream) implements SimEvent {}
-
-        record MembershipUpdate(long atNanos, long order, int node) implements SimEvent {}
-    }
 
     /** A completed replication wait. */
     record CompletedWait(int node, LocalWrite update, int requiredMembers, ReplicationProgress progress) {}
@@ -57,18 +44,13 @@ final class StateCluster {
     final List<LocalWrite> updates = new ArrayList<>();
     final StateReplica[] nodes;
     final boolean[] up;
-    final int[] group; // partition group of each node
+    final VirtualNetwork network;
     final StateSettings settings;
     final Map<String, StorageRecord>[] disks;
     final long[] storedBytes; // written to each disk so far
-    long nowNanos;
     long bytes;
     long reconciliationBytes; // bytes of set reconciliation messages, excluding entries
     long messages;
-    double loss;
-    double duplicates;
-    long minDelayNanos = 200_000;
-    long maxDelayNanos = 5_000_000;
     long detectionDelayNanos = SECOND / 2; // maximum delay until a node learns of a membership change
     long[] skewMillis;
     boolean checkInvariants = true;
@@ -78,19 +60,15 @@ final class StateCluster {
     Consumer<StateMessage> onSend = message -> {}; // sees every message that is not a broadcast
 
     private final RandomGenerator random;
-    private final PriorityQueue<SimEvent> queue =
-            new PriorityQueue<>(Comparator.comparingLong(SimEvent::atNanos).thenComparingLong(SimEvent::order));
     private final Map<Long, StateCommand> pendingCommands = new HashMap<>();
     private final Map<Long, Entry> overwrittenByCommand = new HashMap<>();
     private final Map<String, Long> lastPublishedVersions =
             new HashMap<>(); // newest published version of each owner's node state
     private final NodeContext[] contexts;
-    private final long[] tickNanos;
+    private final VirtualNetwork.Alarm[] alarms;
     private final long[] lastCheckedHashes; // hash of each node's state at its last invariant check
     private final int[] generations;
     private final int[][] knownGenerations; // the generations that each node knows
-    private final Map<Long, Long> lastStreamArrivalNanos = new HashMap<>();
-    private long order;
     private long lastCommandId;
 
     StateCluster(int size, StateSettings settings, long seed) {
@@ -107,9 +85,12 @@ final class StateCluster {
         disks = Stream.generate(LinkedHashMap::new).limit(size).toArray(Map[]::new);
         storedBytes = new long[size];
         up = new boolean[size];
-        group = new int[size];
+        network = new VirtualNetwork(random);
         contexts = new NodeContext[size];
-        tickNanos = new long[size];
+        alarms = new VirtualNetwork.Alarm[size];
+        Arrays.setAll(alarms, node -> network.alarm(() -> {
+ if (up[node]) inject(node, new Input.Tick<>());
+ }));
         lastCheckedHashes = new long[size];
         generations = new int[size];
         knownGenerations = new int[size][];
@@ -143,7 +124,7 @@ final class StateCluster {
         Member self = new Member(name, generations[node], 0, Status.ALIVE, address(node), Tags.NONE, 1, 1);
         contexts[node] = new NodeContext(node, self, MemberSnapshot.EMPTY);
         up[node] = true;
-        tickNanos[node] = Long.MAX_VALUE;
+        alarms[node].cancel();
     }
 
     /** Restarts a node from its simulated disk. The first call for a node enables persistence. */
@@ -169,7 +150,7 @@ final class StateCluster {
     }
 
     void partition(int... groups) {
-        for (int i = 0; i < group.length; i++) group[i] = groups[i % groups.length];
+        network.partition(groups);
         membershipChanged();
     }
 
@@ -178,15 +159,19 @@ final class StateCluster {
     }
 
     void membershipChanged() {
-        for (int i = 0; i < nodes.length; i++)
-            queue.add(new SimEvent.MembershipUpdate(nowNanos + random.nextLong(detectionDelayNanos + 1), order++, i));
+        for (int i = 0; i < nodes.length; i++) {
+            int node = i;
+            network.after(random.nextLong(detectionDelayNanos + 1), () -> {
+                if (up[node]) updateMembers(node);
+            });
+        }
     }
 
     private void updateMembers(int node) {
         List<Member> members = new ArrayList<>();
         knownGenerations[node] = generations.clone();
         for (int i = 0; i < nodes.length; i++) {
-            Status status = up[i] && group[i] == group[node] ? Status.ALIVE : Status.FAILED;
+            Status status = up[i] && network.connects(i, node) ? Status.ALIVE : Status.FAILED;
             String name = nodes[i].nodeStateOrigin().node();
             members.add(new Member(name, generations[i], 0, status, address(i), Tags.NONE, 1, 1));
         }
@@ -209,12 +194,12 @@ final class StateCluster {
 
         @Override
         public long nowNanos() {
-            return nowNanos;
+            return network.nowNanos();
         }
 
         @Override
         public long epochMillis() {
-            return nowNanos / 1_000_000 + skewMillis[node];
+            return network.nowNanos() / 1_000_000 + skewMillis[node];
         }
 
         @Override
@@ -323,11 +308,7 @@ final class StateCluster {
         List<Effect<StateMessage>> effects = new ArrayList<>();
         nodes[node].handle(input, contexts[node], effects);
         for (Effect<StateMessage> effect : effects) perform(node, effect);
-        long next = Math.max(nowNanos, nodes[node].nextDeadlineNanos());
-        if (next < tickNanos[node]) {
-            tickNanos[node] = next;
-            queue.add(new SimEvent.Tick(next, order++, node, generations[node]));
-        }
+        alarms[node].ringBy(nodes[node].nextDeadlineNanos());
         if (checkInvariants) checkNoResurrection(node);
     }
 
@@ -338,7 +319,7 @@ final class StateCluster {
         lastCheckedHashes[node] = hash;
         String violation = history.findResurrected(nodes[node].store());
         if (!violation.isEmpty())
-            throw new AssertionError("n" + (100 + node) + " at " + nowNanos + ": " + violation + " "
+            throw new AssertionError("n" + (100 + node) + " at " + network.nowNanos() + ": " + violation + " "
                     + nodes[node].store().logs.all());
     }
 
@@ -443,37 +424,30 @@ final class StateCluster {
     private void transmit(int from, int to, byte[] encoded, boolean stream) {
         messages++;
         bytes += encoded.length;
-        long delay = minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1);
-        if (stream) {
-            long pair = (long) from << 32 | to;
-            long atNanos = Math.max(nowNanos + delay, lastStreamArrivalNanos.getOrDefault(pair, 0L) + 1);
-            lastStreamArrivalNanos.put(pair, atNanos);
-            queue.add(new SimEvent.Delivery(atNanos, order++, from, to, encoded, true));
-            return;
-        }
-        if (random.nextDouble() < loss) return;
-        queue.add(new SimEvent.Delivery(nowNanos + delay, order++, from, to, encoded, false));
-        if (random.nextDouble() < duplicates)
-            queue.add(new SimEvent.Delivery(nowNanos + 3 * delay, order++, from, to, encoded, false));
+        Runnable arrival = () -> {
+            if (up[to] && network.connects(from, to))
+                inject(to, new Input.Received<>(address(from), StateMessage.decode(ByteBuffer.wrap(encoded))));
+        };
+        if (stream) network.sendOnStream(from, to, arrival);
+        else network.sendDatagram(from, to, arrival);
     }
 
     void runFor(long nanos) {
-        runUntil(nowNanos + nanos);
+        network.run(nanos);
     }
 
     void runUntil(long untilNanos) {
-        while (step(untilNanos)) continue;
-        nowNanos = untilNanos;
+        network.runUntil(untilNanos);
     }
 
     /** Runs until all nodes that are up have converged. Returns the time that took, or -1. */
     long runUntilConverged(long timeoutNanos) {
-        long startNanos = nowNanos;
-        while (nowNanos - startNanos < timeoutNanos) {
-            if (isConverged()) return nowNanos - startNanos;
+        long startNanos = network.nowNanos();
+        while (network.nowNanos() - startNanos < timeoutNanos) {
+            if (isConverged()) return network.nowNanos() - startNanos;
             runFor(settings.intervalNanos() / 10);
         }
-        return isConverged() ? nowNanos - startNanos : -1;
+        return isConverged() ? network.nowNanos() - startNanos : -1;
     }
 
     boolean isConverged() {
@@ -483,29 +457,6 @@ final class StateCluster {
             StateStore store = nodes[i].store();
             if (first == null) first = store;
             if (store.contentHash() != first.contentHash()) return false;
-        }
-        return true;
-    }
-
-    private boolean step(long untilNanos) {
-        SimEvent next = queue.peek();
-        if (next == null || next.atNanos() > untilNanos) return false;
-        queue.poll();
-        nowNanos = Math.max(nowNanos, next.atNanos());
-        switch (next) {
-            case SimEvent.Tick(long atNanos, long sequence, int node, int generation) -> {
-                if (!up[node] || generation != generations[node] || atNanos != tickNanos[node])
-                    return true; // superseded by another tick
-                tickNanos[node] = Long.MAX_VALUE;
-                inject(node, new Input.Tick<>());
-            }
-            case SimEvent.Delivery(long atNanos, long sequence, int from, int to, byte[] encoded, boolean stream) -> {
-                if (!up[to] || group[from] != group[to]) return true;
-                inject(to, new Input.Received<>(address(from), StateMessage.decode(ByteBuffer.wrap(encoded))));
-            }
-            case SimEvent.MembershipUpdate(long atNanos, long sequence, int node) -> {
-                if (up[node]) updateMembers(node);
-            }
         }
         return true;
     }

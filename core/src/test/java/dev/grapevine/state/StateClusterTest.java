@@ -82,8 +82,8 @@ class StateClusterTest {
     @MethodSource("seeds")
     void writersUnderLossAndAPartitionConverge(long seed) {
         StateCluster cluster = new StateCluster(7, StateCluster.settings(INTERVAL), seed);
-        cluster.loss = 0.2;
-        cluster.duplicates = 0.1;
+        cluster.network.loss(0.2);
+        cluster.network.duplicates(0.1);
         for (int round = 0; round < 60; round++) {
             if (round == 15) cluster.partition(0, 1);
             if (round == 40) cluster.heal();
@@ -100,8 +100,8 @@ class StateClusterTest {
     @MethodSource("seeds")
     void aCounterIsTheSumOfAllAdditions(long seed) {
         StateCluster cluster = new StateCluster(5, StateCluster.settings(INTERVAL), seed);
-        cluster.loss = 0.3;
-        cluster.duplicates = 0.3;
+        cluster.network.loss(0.3);
+        cluster.network.duplicates(0.3);
         long sum = 0;
         for (int round = 0; round < 60; round++) {
             if (round == 10) cluster.partition(0, 1);
@@ -138,6 +138,10 @@ class StateClusterTest {
                 for (StateKey key : new StateKey[] {shared, cluster.nodeStateKey(1, "role")})
                     assertThat(replica.store().get(key).latest().value().bytes())
                             .isEqualTo(utf8(value));
+            for (StateReplica replica : cluster.nodes)
+                assertThat(cluster.history.findResurrected(replica.store())).isEmpty();
+            // Until the writer has refuted it, the forgery makes a node claim versions that it lacks.
+            cluster.checkInvariants = false;
             List<Segment> forgedSegments = new ArrayList<>();
             for (Origin origin : new Origin[] {cluster.nodes[1].nodeStateOrigin(), cluster.nodes[1].sharedOrigin()})
                 forgedSegments.add(new Segment(origin, 0, 1L << 40, 0, 0, List.of()));
@@ -247,7 +251,7 @@ class StateClusterTest {
             cluster.put(writer, StateKey.shared(Namespaces.lwwMap("x"), "k"), utf8("value " + round));
             cluster.put(writer, cluster.nodeStateKey(writer, "round"), utf8("value " + round));
             cluster.increment(writer, "visits", 1);
-            cluster.runFor(3 * cluster.maxDelayNanos);
+            cluster.runFor(3 * cluster.network.maxDelayNanos());
             assertThat(cluster.isConverged()).as("round %s", round).isTrue();
         }
     }
@@ -256,7 +260,7 @@ class StateClusterTest {
     @Test
     void waitingForSlowMembersTakesFewMessages() {
         StateCluster cluster = new StateCluster(20, StateCluster.settings(INTERVAL), 1);
-        cluster.maxDelayNanos = SECOND;
+        cluster.network.delay(200_000, SECOND);
         for (int round = 0; round < 60; round++) {
             cluster.put(round % 20, cluster.nodeStateKey(round % 20, "load"), utf8("value " + round));
             cluster.awaitReplication(round % 20, cluster.updates.getLast(), -1);
@@ -475,7 +479,7 @@ class StateClusterTest {
         TestRuns.forEachSeed(40, 2_000, seed -> {
             StateCluster cluster = Chaos.run(5, seed, 60);
             double maxBytesPerSecond = 1.5 * cluster.nodes.length * cluster.settings.bytesPerSecond();
-            assertThat(cluster.bytes / (cluster.nowNanos / 1e9))
+            assertThat(cluster.bytes / (cluster.network.nowNanos() / 1e9))
                     .as("bytes a second")
                     .isLessThan(maxBytesPerSecond);
             assertThat(cluster.isConverged()).as("converged").isTrue();

@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,15 +15,12 @@ import java.util.random.RandomGeneratorFactory;
 final class HyParViewNet {
     private static final long CYCLE = 1_000_000;
 
-    private record Packet(int from, int to, HyParView.Message message) {}
-
     final List<HyParView> nodes = new ArrayList<>();
     final boolean[] down;
     long messages;
 
-    private final ArrayDeque<Packet> inFlight = new ArrayDeque<>();
+    private final VirtualNetwork network = VirtualNetwork.withDelay(0);
     private final List<HyParView.Effect> effects = new ArrayList<>();
-    private long nowNanos;
 
     HyParViewNet(int size, long seed) {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
@@ -36,7 +34,7 @@ final class HyParViewNet {
         // As in the paper, the nodes join one after another through one contact.
         for (int i = 1; i < size; i++) {
             handle(i, new HyParView.Input.JoinBy(address(0)));
-            deliver();
+            network.run(0);
         }
     }
 
@@ -49,11 +47,11 @@ final class HyParViewNet {
     }
 
     void cycle() {
-        nowNanos += CYCLE;
+        network.run(CYCLE);
         for (int i = 0; i < nodes.size(); i++)
             if (!down[i]) {
                 handle(i, new HyParView.Input.Tick());
-                deliver();
+                network.run(0);
             }
     }
 
@@ -64,7 +62,7 @@ final class HyParViewNet {
             if (down[i]) continue;
             for (Address peer : nodes.get(i).active())
                 if (down[index(peer)]) handle(i, new HyParView.Input.Unreachable(peer));
-            deliver();
+            network.run(0);
         }
     }
 
@@ -103,18 +101,16 @@ final class HyParViewNet {
     }
 
     private void handle(int node, HyParView.Input input) {
-        nodes.get(node).handle(input, nowNanos, effects);
+        nodes.get(node).handle(input, network.nowNanos(), effects);
         for (HyParView.Effect effect : effects)
             if (effect instanceof HyParView.Effect.Send(Address to, HyParView.Message message))
-                inFlight.add(new Packet(node, index(to), message));
+                network.sendDatagram(node, index(to), () -> arrive(node, index(to), message));
         effects.clear();
     }
 
-    private void deliver() {
-        for (Packet packet; (packet = inFlight.poll()) != null; ) {
-            messages++;
-            if (down[packet.to()]) handle(packet.from(), new HyParView.Input.Unreachable(address(packet.to())));
-            else handle(packet.to(), new HyParView.Input.Received(address(packet.from()), packet.message()));
-        }
+    private void arrive(int from, int to, HyParView.Message message) {
+        messages++;
+        if (down[to]) handle(from, new HyParView.Input.Unreachable(address(to)));
+        else handle(to, new HyParView.Input.Received(address(from), message));
     }
 }

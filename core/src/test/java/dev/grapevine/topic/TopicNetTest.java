@@ -145,7 +145,7 @@ class TopicNetTest {
     void largeMessagesArriveLikeSmallOnesThroughLossAndCrashes(Guarantee guarantee) {
         int nodes = TestRuns.size(10, 20);
         start(nodes);
-        net.loss(0.05);
+        net.network().loss(0.05);
         publish(0, "files", guarantee, patternBytes(0, 10));
         net.run(SECOND);
         for (int i = 1; i <= 6; i++) {
@@ -350,7 +350,7 @@ class TopicNetTest {
     void aLossIsReportedDespiteAForwardClockStepOnTheLastHolder(
             int publisher, int undetectedSeconds, int retentionMinutes) {
         start(4);
-        net.packetFilter((from, to) -> from / 2 == to / 2);
+        net.network().packetFilter((from, to) -> from / 2 == to / 2);
         if (undetectedSeconds == 0) net.partition(0, 0, 1, 1);
         net.run(SECOND);
         net.submit(
@@ -364,7 +364,7 @@ class TopicNetTest {
         net.run(5 * SECOND);
         net.heal();
         net.run(5 * SECOND); // the first messages after the heal are lost
-        net.packetFilter((from, to) -> true);
+        net.network().packetFilter((from, to) -> true);
         net.run(3L * retentionMinutes * MINUTE_MILLIS * MS);
         for (int node = 2; node < 4; node++) assertThat(lost(node)).containsExactly("1..1");
     }
@@ -622,7 +622,7 @@ class TopicNetTest {
     void membersCatchUpOnABurstWithinASecondOfABlackout() {
         start(20);
         assertThat(burst(5_000, 0)).isLessThan(SECOND / 2);
-        net.packetFilter((from, to) -> to != 7 && to != 11);
+        net.network().packetFilter((from, to) -> to != 7 && to != 11);
         assertThat(burst(5_000, SECOND)).isLessThan(2 * SECOND);
     }
 
@@ -630,7 +630,7 @@ class TopicNetTest {
     void aBurstTakesAtMostThreeTimesAsLongIfFivePercentOfAllPacketsAreLost() {
         start(20);
         long losslessNanos = burst(5_000, 0);
-        net.loss(0.05);
+        net.network().loss(0.05);
         assertThat(burst(5_000, 0)).isLessThan(3 * losslessNanos);
     }
 
@@ -643,7 +643,7 @@ class TopicNetTest {
         long before = net.node(0).metrics().published();
         for (int i = 0; i < messages; i++) publish(0, "burst", Guarantee.RELIABLE, new byte[128]);
         net.run(blackoutNanos);
-        net.packetFilter((from, to) -> true);
+        net.network().packetFilter((from, to) -> true);
         boolean complete = net.runUntil(
                 () -> {
                     for (int i = 1; i < net.size(); i++)
@@ -701,8 +701,8 @@ class TopicNetTest {
     @Test
     void newcomersToASteadyFlowLoseNothing() {
         start(3);
-        net.delay(20 * MS, 200 * MS);
-        net.loss(0.1);
+        net.network().delay(20 * MS, 200 * MS);
+        net.network().loss(0.1);
         for (int i = 0; i < 900; i++) {
             publish(0, "t", Guarantee.FIFO, new byte[3]);
             if (i >= 700 && i % 21 == 0) net.add(1);

@@ -106,9 +106,9 @@ class ZoneTreesTest {
         start(60, member -> member % 3);
         publish(1, guarantee);
         Set<Link> cut = new HashSet<>(crossings);
-        net.packetFilter((from, to) -> !cut.contains(new Link(from, to)) && !cut.contains(new Link(to, from)));
+        net.network().packetFilter((from, to) -> !cut.contains(new Link(from, to)) && !cut.contains(new Link(to, from)));
         publish(1, guarantee);
-        net.packetFilter((from, to) -> true);
+        net.network().packetFilter((from, to) -> true);
         publish(1, guarantee);
         publish(1, guarantee);
         assertThat(publish(1, guarantee)).isBetween(2.0, 2.1);

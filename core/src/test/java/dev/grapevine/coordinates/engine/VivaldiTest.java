@@ -159,7 +159,7 @@ class VivaldiTest {
     void aNodeEstimatesTheRttBetweenAnyTwoResponsiveMembers() {
         ProtocolNet<CoordinateMessage, CoordinateCommand, CoordinateProtocol> net =
                 new ProtocolNet<>(CoordinateMessage::decode, (self, random) -> new CoordinateProtocol(random), 1);
-        net.delay(20_000_000, 20_000_000);
+        net.network().delay(20_000_000, 20_000_000);
         net.add(8);
         net.run(60_000_000_000L);
         ProtocolNet.Reply reply = net.submit(0, new CoordinateCommand.RoundTrip("n5", "n6"));

@@ -1,5 +1,6 @@
 package dev.grapevine.transport.engine;
 
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
@@ -19,12 +20,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Transports without protocols above them, in virtual time. A message is known by its size. */
+/** Transports without protocols above them, on a {@link VirtualNetwork}. A message is known by its size. */
 final class TransportNet {
     static final long HOP = 1_000_000;
     static final long TIMEOUT = 250 * HOP;
@@ -37,9 +37,12 @@ final class TransportNet {
     final Map<Address, Member> members = new LinkedHashMap<>();
     private final List<Node> nodes = new ArrayList<>();
     private final Map<Socket, Socket> otherEnds = new HashMap<>();
-    private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
-    private long nowNanos = 100 * SECOND;
+    private final VirtualNetwork network = VirtualNetwork.withDelay(HOP);
     private long lastAcceptedId;
+
+    TransportNet() {
+        network.run(100 * SECOND);
+    }
 
     static TypedMessage message(int bytes) {
         return new TypedMessage(TYPE, new Encoded(new byte[bytes]));
@@ -65,19 +68,11 @@ final class TransportNet {
     }
 
     void run(long nanos) {
-        long endNanos = nowNanos + nanos;
-        while (nowNanos < endNanos) {
-            long next = events.isEmpty() ? endNanos : Math.min(endNanos, events.firstKey());
-            for (Node node : nodes) next = Math.min(next, node.transport.nextDeadlineNanos());
-            nowNanos = Math.max(nowNanos, next);
-            List<Runnable> due = events.remove(nowNanos);
-            if (due != null) due.forEach(Runnable::run);
-            for (Node node : nodes) if (node.transport.nextDeadlineNanos() <= nowNanos) node.handle(new Input.Tick());
-        }
+        network.run(nanos);
     }
 
     private void deliver(long delayNanos, Node to, Input input) {
-        events.computeIfAbsent(nowNanos + delayNanos, at -> new ArrayList<>()).add(() -> to.handle(input));
+        network.after(delayNanos, () -> to.handle(input));
     }
 
     private Node nodeAt(Address address) {
@@ -105,6 +100,7 @@ final class TransportNet {
         int maxWriteBytes = Integer.MAX_VALUE;
 
         Member self;
+        private final VirtualNetwork.Alarm alarm = network.alarm(() -> handle(new Input.Tick()));
 
         private Node(Member self, @Nullable EncryptionKeys keys, EncryptionMode mode) {
             this.self = self;
@@ -155,6 +151,7 @@ final class TransportNet {
             transport.close();
             nodes.remove(this);
             execute(out);
+            alarm.cancel();
         }
 
         <E extends Effect> List<E> effects(Class<E> type) {
@@ -163,12 +160,13 @@ final class TransportNet {
 
         private Effects begin() {
             Effects out = new Effects();
-            transport.begin(nowNanos, out, self, members.size());
+            transport.begin(network.nowNanos(), out, self, members.size());
             return out;
         }
 
         private void execute(Effects out) {
             effects.addAll(out.list());
+            alarm.ringBy(transport.nextDeadlineNanos());
             for (Effect effect : out.list()) {
                 switch (effect) {
                     case Effect.SendDatagram(Address to, ByteBuffer packet) -> {

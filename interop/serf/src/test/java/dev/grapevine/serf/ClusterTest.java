@@ -35,7 +35,7 @@ class ClusterTest {
     @MethodSource("seeds")
     void thirtyNodesFindEachOtherUnderLossAndNoneIsDeclaredDead(long seed) {
         TestCluster cluster = new TestCluster(seed);
-        cluster.loss = 0.05;
+        cluster.loss(0.05);
         cluster.grow(30);
         assertThat(cluster.runUntil(30 * SECOND, () -> cluster.allSeeAlive(cluster.members)))
                 .isBetween(0L, 20 * SECOND);
@@ -275,11 +275,11 @@ class ClusterTest {
         for (Member member : cluster.members) cluster.join(member, cluster.members.get(0));
         cluster.run(10 * SECOND);
         Member partitioned = cluster.members.get(4);
-        partitioned.side = 1;
+        cluster.partition(partitioned::equals);
         Member operator = cluster.members.get(7);
         long id = cluster.command(operator, new SerfCommand.InstallKey(Bytes.hex("101112131415161718191a1b1c1d1e1f")));
         cluster.run(1500 * TestCluster.MILLI); // gossip has finished by then
-        partitioned.side = 0;
+        cluster.heal();
         cluster.run(SECOND);
         assertThat(operator.results.get(id))
                 .isInstanceOfSatisfying(
@@ -407,7 +407,7 @@ class ClusterTest {
 
     private static String trace(long seed) {
         TestCluster cluster = new TestCluster(seed);
-        cluster.loss = 0.1;
+        cluster.loss(0.1);
         cluster.grow(8);
         cluster.run(20 * SECOND);
         StringBuilder trace = new StringBuilder();

@@ -96,10 +96,10 @@ class PushPullTest {
     void aDeadMemberReportedAliveIsChallenged() {
         Member first = cluster.members.get(0);
         Member third = cluster.members.get(2);
-        third.side = 1;
+        cluster.partition(third::equals);
         cluster.run(20 * SECOND);
         assertThat(cluster.status(first, "n3")).isEqualTo(MemberStatus.FAILED);
-        third.side = 0;
+        cluster.heal();
         pushPull(first, List.of(node("n3", 3, 1, PushPull.State.ALIVE, VSN)));
         cluster.run(10 * TestCluster.MILLI);
         assertThat(cluster.status(first, "n3")).isEqualTo(MemberStatus.ALIVE);
@@ -133,7 +133,7 @@ class PushPullTest {
         Member first = cluster.members.get(0);
         Member fourth = cluster.add(4);
         Message leaving = new Message.User(new SerfMessage.Leave(50, "n3", false).encode());
-        cluster.members.get(2).side = 1; // otherwise it would refute
+        cluster.partition(cluster.members.get(2)::equals); // otherwise it would refute
         deliver(first, leaving);
         cluster.join(fourth, first);
         cluster.run(20 * TestCluster.MILLI);
@@ -189,7 +189,7 @@ class PushPullTest {
         StreamCodec codec = new StreamCodec(
                 new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), cluster.random));
         PushPull table = new PushPull(true, nodes, Bytes.EMPTY);
-        long now = cluster.now() - target.startNanos;
+        long now = target.nowNanos;
         Effects effects = new Effects();
         target.machine.handle(new Input.StreamAccepted(-1000, SENDER), now, effects);
         target.machine.handle(

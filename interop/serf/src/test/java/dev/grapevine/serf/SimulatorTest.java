@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs the machine in the simulator, which injects faults that {@link TestCluster} does not. */
+/** Runs the machine under those faults of the simulator that {@link TestCluster} does not offer. */
 class SimulatorTest {
     static LongStream seeds() {
         return Seeds.of(2, 20);
