@@ -51,12 +51,12 @@ final class LogFile implements AutoCloseable {
      *
      * @throws IOException if the write fails; the file is then rolled back, or marked as broken
      */
-    void append(Map<Key, byte @Nullable []> changes) throws IOException {
+    void append(Map<StoreKey, byte @Nullable []> changes) throws IOException {
         if (changes.isEmpty()) return;
         long added = 0;
         int remaining = changes.size();
         try {
-            for (Map.Entry<Key, byte @Nullable []> change : changes.entrySet()) {
+            for (Map.Entry<StoreKey, byte @Nullable []> change : changes.entrySet()) {
                 byte[] value = change.getValue();
                 int kind = (value == null ? RecordCodec.REMOVE : RecordCodec.PUT)
                         | (--remaining > 0 ? RecordCodec.MORE : 0);

@@ -29,7 +29,7 @@ final class MapLog implements AutoCloseable {
      *
      * @param since changes appended after the snapshot was taken
      */
-    private record Compaction(LogFile to, Iterator<StorageRecord> remaining, Map<Key, byte @Nullable []> since) {}
+    private record Compaction(LogFile to, Iterator<StorageRecord> remaining, Map<StoreKey, byte @Nullable []> since) {}
 
     private final Disk disk;
     private final long stepBytes;
@@ -49,14 +49,14 @@ final class MapLog implements AutoCloseable {
      *
      * @throws IOException if the log is unreadable or has an unsupported format version
      */
-    Recovery open(Map<Key, byte[]> state) throws IOException {
+    Recovery open(Map<StoreKey, byte[]> state) throws IOException {
         Long id = id(0, null);
         if (id == null && !logExists()) return new Recovery(0, 0, disk.wasUsed());
         LogReader.Extent found = read(id, state);
         // The first page may be stale data of an older file. The apparently torn tail then contains the real header.
         Long other = found.tornBytes() == 0 ? null : id(found.validBytes(), id);
         if (other != null) {
-            Map<Key, byte[]> more = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> more = new LinkedHashMap<>();
             LogReader.Extent better = read(other, more);
             if (better.validBytes() > found.validBytes()) {
                 found = better;
@@ -85,12 +85,12 @@ final class MapLog implements AutoCloseable {
         }
     }
 
-    private LogReader.Extent read(@Nullable Long id, Map<Key, byte[]> state) throws IOException {
+    private LogReader.Extent read(@Nullable Long id, Map<StoreKey, byte[]> state) throws IOException {
         try (ReadableByteChannel file = disk.read(LOG)) {
             if (file == null) throw new IOException(LOG + " is gone");
             return LogReader.read(file, id == null ? 0 : id, (key, value) -> {
-                if (value == null) state.remove(new Key(key));
-                else state.put(new Key(key), value);
+                if (value == null) state.remove(new StoreKey(key));
+                else state.put(new StoreKey(key), value);
             });
         }
     }
@@ -128,7 +128,7 @@ final class MapLog implements AutoCloseable {
     }
 
     /** Appends a batch of changes atomically; a null value is a delete. If this throws, none are stored. */
-    void append(Map<Key, byte @Nullable []> changes) throws IOException {
+    void append(Map<StoreKey, byte @Nullable []> changes) throws IOException {
         LogFile to = log;
         if (to != null) {
             try {
@@ -180,11 +180,11 @@ final class MapLog implements AutoCloseable {
         Compaction current = compaction;
         if (current == null) return false;
         try {
-            Map<Key, byte @Nullable []> batch = new LinkedHashMap<>();
+            Map<StoreKey, byte @Nullable []> batch = new LinkedHashMap<>();
             for (long bytes = 0; bytes < stepBytes && current.remaining.hasNext(); ) {
                 StorageRecord next = current.remaining.next();
                 byte[] value = next.value();
-                batch.put(new Key(next.key()), value);
+                batch.put(new StoreKey(next.key()), value);
                 bytes += next.key().length + (value == null ? 0 : value.length);
             }
             current.to.append(batch);

@@ -41,8 +41,8 @@ public final class WriteAheadLog implements AutoCloseable {
     private static final long COMPACTION_STEP_BYTES = 1 << 18;
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final Key CORRUPTION_MARKER =
-            new Key(new byte[0]); // marks a corrupt log until the owner has repaired it
+    private static final StoreKey CORRUPTION_MARKER =
+            new StoreKey(new byte[0]); // marks a corrupt log until the owner has repaired it
 
     private final MapLog log;
     private final List<CompletableFuture<Void>> pendingFlushes = new ArrayList<>();
@@ -69,14 +69,14 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** The writer's next batch. */
     private static final class Batch {
-        final Map<Key, byte @Nullable []> changes = new LinkedHashMap<>();
+        final Map<StoreKey, byte @Nullable []> changes = new LinkedHashMap<>();
         final List<CompletableFuture<Void>> flushes = new ArrayList<>();
 
         @Nullable
         Iterator<StorageRecord> snapshot;
 
         @Nullable
-        Map<Key, byte @Nullable []> beforeSetAside;
+        Map<StoreKey, byte @Nullable []> beforeSetAside;
 
         boolean isLast;
 
@@ -101,7 +101,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @param recovered receives the recovered map
      * @throws UncheckedIOException if the directory is unusable or locked, or has an unsupported format version
      */
-    public static WriteAheadLog open(Path directory, Duration fsyncInterval, Map<Key, byte[]> recovered) {
+    public static WriteAheadLog open(Path directory, Duration fsyncInterval, Map<StoreKey, byte[]> recovered) {
         boolean interrupted = Thread.interrupted(); // an interrupt would close the files
         try {
             return open(new DirectoryDisk(directory), fsyncInterval, COMPACTION_STEP_BYTES, recovered);
@@ -116,7 +116,7 @@ public final class WriteAheadLog implements AutoCloseable {
         }
     }
 
-    static WriteAheadLog open(Disk disk, Duration fsyncInterval, long stepBytes, Map<Key, byte[]> recovered)
+    static WriteAheadLog open(Disk disk, Duration fsyncInterval, long stepBytes, Map<StoreKey, byte[]> recovered)
             throws IOException {
         try {
             MapLog log = new MapLog(disk, stepBytes);
@@ -211,7 +211,7 @@ public final class WriteAheadLog implements AutoCloseable {
         for (StorageRecord record : changes) RecordCodec.check(record.key(), record.value());
         synchronized (this) {
             if (closed) return;
-            for (StorageRecord record : changes) pending.changes.put(new Key(record.key()), record.value());
+            for (StorageRecord record : changes) pending.changes.put(new StoreKey(record.key()), record.value());
             notifyAll();
         }
     }
@@ -360,7 +360,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /** Requeues changes after a failed write, unless they have been superseded. */
-    private synchronized void retry(Map<Key, byte @Nullable []> changes) {
+    private synchronized void retry(Map<StoreKey, byte @Nullable []> changes) {
         changes.forEach((key, value) -> {
             if (!pending.changes.containsKey(key)) pending.changes.put(key, value);
         });

@@ -32,7 +32,7 @@ public class MapLogTest {
         return LongStream.concat(LongStream.range(0, 40), new SplittableRandom().longs(randomSeeds, 0, Long.MAX_VALUE));
     }
 
-    private record Change(Key key, byte[] value) {}
+    private record Change(StoreKey key, byte[] value) {}
 
     /** The model: all changes in batches, and how many of them must survive. */
     private static final class History {
@@ -53,7 +53,7 @@ public class MapLogTest {
          * Returns the longest prefix of batches, at least {@code durable} changes long, that yields this map; fails if
          * there is none.
          */
-        int find(Map<Key, byte[]> found) {
+        int find(Map<StoreKey, byte[]> found) {
             Map<String, String> actual = new HashMap<>();
             found.forEach((key, value) -> actual.put(text(key.bytes()), text(value)));
             for (int count : batches.descendingSet())
@@ -67,24 +67,24 @@ public class MapLogTest {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    private static Key key(int number) {
-        return new Key(("key-" + number).getBytes(StandardCharsets.ISO_8859_1));
+    private static StoreKey key(int number) {
+        return new StoreKey(("key-" + number).getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Writes until the disk crashes. Each change is added to the history before it is appended. */
     private static void writeUntilCrash(FaultyDisk disk, History history, SplittableRandom random, boolean powerLost)
             throws IOException {
         MapLog log = new MapLog(disk, 500);
-        Map<Key, byte[]> state = new LinkedHashMap<>();
+        Map<StoreKey, byte[]> state = new LinkedHashMap<>();
         log.open(state);
         int count = history.find(state);
         while (history.changes.size() > count) history.changes.removeLast(); // lost, which is allowed
         history.batches.tailSet(count, false).clear();
         log.fsync(); // the recovered changes may not have been fsynced
         if (log.isUsable()) history.durable = count;
-        Map<Key, byte[]> unwritten = new LinkedHashMap<>();
+        Map<StoreKey, byte[]> unwritten = new LinkedHashMap<>();
         while (true) {
-            Map<Key, byte[]> batch = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> batch = new LinkedHashMap<>();
             for (int i = random.nextInt(6); i >= 0; i--) {
                 byte[] value = new byte[random.nextInt(random.nextInt(20) == 0 ? 3000 : 40)];
                 random.nextBytes(value);
@@ -114,7 +114,7 @@ public class MapLogTest {
         }
     }
 
-    private static void compact(MapLog log, Map<Key, byte[]> state) throws IOException {
+    private static void compact(MapLog log, Map<StoreKey, byte[]> state) throws IOException {
         log.startCompaction(StoredMap.snapshot(state));
         while (!log.compactStep()) {}
     }
@@ -151,7 +151,7 @@ public class MapLogTest {
             disk = disk.restarted(powerLost);
             acknowledged += Math.max(0, history.durable - before);
         }
-        Map<Key, byte[]> state = new LinkedHashMap<>();
+        Map<StoreKey, byte[]> state = new LinkedHashMap<>();
         new MapLog(disk, 500).open(state);
         history.find(state);
         return acknowledged;
@@ -164,10 +164,10 @@ public class MapLogTest {
         for (int round = 0; round < 20; round++) {
             FaultyDisk disk = new FaultyDisk(random);
             MapLog log = new MapLog(disk, 200);
-            Map<Key, byte[]> state = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> state = new LinkedHashMap<>();
             log.open(state);
             for (int i = 0; i < 30; i++) {
-                Map<Key, byte[]> batch = new LinkedHashMap<>();
+                Map<StoreKey, byte[]> batch = new LinkedHashMap<>();
                 byte[] value =
                         (i + " of " + round).repeat(1 + random.nextInt(3)).getBytes(StandardCharsets.ISO_8859_1);
                 batch.put(key(i % 7), value);
@@ -176,13 +176,13 @@ public class MapLogTest {
                 else log.append(batch);
             }
             for (int i = random.nextInt(3); i >= 0; i--) disk.corrupt();
-            Map<Key, byte[]> found = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             MapLog damaged = new MapLog(disk, 200);
             Recovery recovery = damaged.open(found);
             assertThat(recovery.isIntact()).isEqualTo(damaged.isUsable());
             for (byte[] value : found.values()) assertThat(text(value)).matches("(([0-9]+) of " + round + ")+");
             if (!damaged.isUsable()) compact(damaged, found);
-            Map<Key, byte[]> again = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> again = new LinkedHashMap<>();
             assertThat(new MapLog(disk, 200).open(again)).isEqualTo(new Recovery(0, 0, false));
             assertThat(again.keySet()).isEqualTo(found.keySet());
         }
@@ -193,7 +193,7 @@ public class MapLogTest {
         SplittableRandom random = new SplittableRandom(5);
         FaultyDisk disk = new FaultyDisk(random);
         MapLog log = new MapLog(disk, 1 << 20);
-        Map<Key, byte[]> state = new LinkedHashMap<>();
+        Map<StoreKey, byte[]> state = new LinkedHashMap<>();
         log.open(state);
         for (int i = 0; i < 10; i++) state.put(key(i), new byte[random.nextInt(30)]);
         compact(log, state);
@@ -208,7 +208,7 @@ public class MapLogTest {
             byte[] flipped = intact.clone();
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
             disk.put(MapLog.LOG, flipped);
-            Map<Key, byte[]> found = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             Recovery recovery = new MapLog(disk, 1 << 20).open(found);
             assertThat(found).as("bit %s", bit).hasSizeGreaterThanOrEqualTo(19);
             assertThat(recovery.isIntact() && recovery.tornBytes() == 0)
@@ -237,7 +237,7 @@ public class MapLogTest {
         System.arraycopy(files[0], 0, files[1], 0, 200);
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(2));
         disk.put(MapLog.LOG, files[1]);
-        Map<Key, byte[]> found = new LinkedHashMap<>();
+        Map<StoreKey, byte[]> found = new LinkedHashMap<>();
         assertThat(new MapLog(disk, 1 << 20).open(found).isIntact()).isFalse();
         assertThat(found).hasSizeGreaterThan(34);
         assertThat(found.values()).allMatch(value -> value.length == 21);
@@ -254,7 +254,7 @@ public class MapLogTest {
             byte[] corrupt = intact.clone();
             corrupt[7] ^= (byte) bits;
             disk.put(MapLog.LOG, corrupt);
-            Map<Key, byte[]> found = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             assertThat(new MapLog(disk, 1 << 20).open(found).isIntact()).isFalse();
             assertThat(found).containsOnlyKeys(key(1));
         }
@@ -289,7 +289,7 @@ public class MapLogTest {
         int records = 0;
         for (int cut = 0; cut <= intact.length; cut++) {
             disk.put(MapLog.LOG, Arrays.copyOf(intact, cut));
-            Map<Key, byte[]> found = new LinkedHashMap<>();
+            Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             Recovery recovery = new MapLog(disk, 1 << 20).open(found);
             assertThat(recovery.isIntact()).isEqualTo(cut >= start);
             assertThat(found).hasSizeGreaterThanOrEqualTo(records);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An in-memory map backed by a write-ahead log. */
 public final class StoredMap implements AutoCloseable {
-    final Map<Key, byte[]> state = new LinkedHashMap<>();
+    final Map<StoreKey, byte[]> state = new LinkedHashMap<>();
     final WriteAheadLog log;
 
     public StoredMap(Path directory, Duration fsyncInterval) {
@@ -26,12 +26,12 @@ public final class StoredMap implements AutoCloseable {
     }
 
     public byte @Nullable [] get(byte[] key) {
-        return state.get(new Key(key));
+        return state.get(new StoreKey(key));
     }
 
     public void put(byte[] key, byte @Nullable [] value) {
-        if (value == null) state.remove(new Key(key));
-        else state.put(new Key(key), value);
+        if (value == null) state.remove(new StoreKey(key));
+        else state.put(new StoreKey(key), value);
         log.append(List.of(new StorageRecord(key, value)));
         offer();
     }
@@ -41,7 +41,7 @@ public final class StoredMap implements AutoCloseable {
         if (log.needsSnapshot()) log.offerSnapshot(snapshot(state));
     }
 
-    static Iterator<StorageRecord> snapshot(Map<Key, byte[]> state) {
+    static Iterator<StorageRecord> snapshot(Map<StoreKey, byte[]> state) {
         List<StorageRecord> snapshot = new ArrayList<>();
         state.forEach((key, value) -> snapshot.add(new StorageRecord(key.bytes(), value)));
         return snapshot.iterator();

@@ -18,7 +18,7 @@ import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.state.StorageRecord;
-import dev.grapevine.store.Key;
+import dev.grapevine.store.StoreKey;
 import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.io.IOException;
@@ -147,23 +147,23 @@ class DataDirectoryIT {
         for (Path release : Releases.all()) {
             Path copy = directory.resolve(release.getFileName());
             Releases.copy(release.resolve("data"), copy);
-            for (Key key : records(copy).keySet()) sampled.add((char) key.bytes()[0]);
+            for (StoreKey key : records(copy).keySet()) sampled.add((char) key.bytes()[0]);
         }
         for (String owner : List.of("dev.grapevine.state.StorageCodec", "dev.grapevine.node.storage.NodeStore"))
             for (Field field : Formats.load(owner).getDeclaredFields()) {
-                if (field.getType() != byte.class && field.getType() != Key.class) continue;
+                if (field.getType() != byte.class && field.getType() != StoreKey.class) continue;
                 if (field.getName().equals("SUSPENSION")) continue; // only the process that wrote it reads it
                 Object type = ReflectionSupport.tryToReadFieldValue(field, null).get();
                 assertThat(sampled).as(field.getName()).contains((char)
-                        (type instanceof Key key ? key.bytes()[0] : (byte) type));
+                        (type instanceof StoreKey key ? key.bytes()[0] : (byte) type));
             }
     }
 
     @Test
     void afterARollbackNewFieldsAreSkippedAndNewRecordsDeleted(@TempDir Path directory) throws IOException {
         Releases.copy(Releases.all().getLast().resolve("data"), directory);
-        Key newType = new Key(new byte[] {'N'});
-        Map<Key, byte[]> records = new HashMap<>();
+        StoreKey newType = new StoreKey(new byte[] {'N'});
+        Map<StoreKey, byte[]> records = new HashMap<>();
         try (WriteAheadLog log = WriteAheadLog.open(directory, Duration.ofSeconds(1), records)) {
             log.append(List.of(new StorageRecord(newType.bytes(), new byte[1])));
             records.forEach(
@@ -176,15 +176,15 @@ class DataDirectoryIT {
         assertThat(records(directory)).doesNotContainKey(newType);
     }
 
-    private static byte[] withNewField(Key key, byte[] value) {
+    private static byte[] withNewField(StoreKey key, byte[] value) {
         byte type = key.bytes()[0];
         if (type == 'a') return new String(value, UTF_8).replace("\n", " new\n").getBytes(UTF_8);
         boolean endsWithUserBytes = type == 'f' || type == 't' || type == 'e' && value[0] == 0;
         return endsWithUserBytes ? value : Arrays.copyOf(value, value.length + 1);
     }
 
-    private static Map<Key, byte[]> records(Path directory) {
-        Map<Key, byte[]> records = new HashMap<>();
+    private static Map<StoreKey, byte[]> records(Path directory) {
+        Map<StoreKey, byte[]> records = new HashMap<>();
         WriteAheadLog.open(directory, Duration.ofSeconds(1), records).close();
         return records;
     }

@@ -6,7 +6,7 @@ import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.state.StorageRecord;
-import dev.grapevine.store.Key;
+import dev.grapevine.store.StoreKey;
 import dev.grapevine.store.WriteAheadLog;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -80,7 +80,7 @@ final class ServiceStore implements NodeHealth.Check, AutoCloseable {
      */
     ServiceStore(Path dataDirectory) throws IOException {
         directory = dataDirectory.resolve("services").toAbsolutePath();
-        Map<Key, byte[]> recovered = new LinkedHashMap<>();
+        Map<StoreKey, byte[]> recovered = new LinkedHashMap<>();
         log = WriteAheadLog.open(directory, Duration.ZERO, recovered);
         Path damagedCopy = WriteAheadLog.damagedCopy(directory);
         try {

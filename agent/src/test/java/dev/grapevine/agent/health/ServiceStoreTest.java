@@ -11,7 +11,7 @@ import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.agent.health.ServiceStore.Entry;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.state.StorageRecord;
-import dev.grapevine.store.Key;
+import dev.grapevine.store.StoreKey;
 import dev.grapevine.store.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -214,9 +214,9 @@ class ServiceStoreTest {
         Entry check = recover().get("check/c");
         write(Entry.deleted(check.key()), check);
 
-        Map<Key, byte[]> records = new HashMap<>();
+        Map<StoreKey, byte[]> records = new HashMap<>();
         WriteAheadLog.open(directory.resolve("services"), Duration.ZERO, records)
                 .close();
-        assertThat(new String(records.get(new Key(key)), UTF_8)).isEqualTo(text);
+        assertThat(new String(records.get(new StoreKey(key)), UTF_8)).isEqualTo(text);
     }
 }

@@ -18,7 +18,7 @@ import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StorageRecord;
-import dev.grapevine.store.Key;
+import dev.grapevine.store.StoreKey;
 import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.swim.KnownPeer;
 import java.io.IOException;
@@ -52,10 +52,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     // Keys of replicated state use other prefixes.
-    private static final Key GENERATION = new Key(new byte[] {'g'});
-    private static final Key ADDRESSES = new Key(new byte[] {'a'});
-    private static final Key FENCING_TOKEN = new Key(new byte[] {'k'});
-    private static final Key SUSPENSION = new Key(new byte[] {'z'});
+    private static final StoreKey GENERATION = new StoreKey(new byte[] {'g'});
+    private static final StoreKey ADDRESSES = new StoreKey(new byte[] {'a'});
+    private static final StoreKey FENCING_TOKEN = new StoreKey(new byte[] {'k'});
+    private static final StoreKey SUSPENSION = new StoreKey(new byte[] {'z'});
     private static final int RESTORE_BATCH_BYTES = 1 << 20;
 
     /** @param mark is in the log until somebody opens it */
@@ -63,12 +63,12 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
 
     private final Path directory;
     private final Duration fsyncInterval;
-    private final Map<Key, byte[]> recovered = new LinkedHashMap<>(); // read at startup; emptied by restore
-    private final Map<Key, byte[]> metadata = new LinkedHashMap<>(); // everything but replicated state
+    private final Map<StoreKey, byte[]> recovered = new LinkedHashMap<>(); // read at startup; emptied by restore
+    private final Map<StoreKey, byte[]> metadata = new LinkedHashMap<>(); // everything but replicated state
     private volatile WriteAheadLog log;
     private volatile @Nullable Suspended suspended; // written on the event loop
     private @Nullable StateReplica state;
-    private @Nullable Map<Key, byte[]> appended; // only in a simulation: the replicated state as the log has it
+    private @Nullable Map<StoreKey, byte[]> appended; // only in a simulation: the replicated state as the log has it
 
     /**
      * Opens the store and recovers its contents.
@@ -81,7 +81,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
         this.fsyncInterval = fsyncInterval;
         log = WriteAheadLog.open(directory, fsyncInterval, recovered);
         if (recovered.remove(SUSPENSION) != null) mark(null);
-        for (Key key : List.of(GENERATION, ADDRESSES, FENCING_TOKEN)) {
+        for (StoreKey key : List.of(GENERATION, ADDRESSES, FENCING_TOKEN)) {
             byte[] value = recovered.remove(key);
             if (value != null) metadata.put(key, value);
         }
@@ -110,7 +110,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
         return next;
     }
 
-    private void put(Key key, byte[] value) {
+    private void put(StoreKey key, byte[] value) {
         metadata.put(key, value);
         log.append(List.of(new StorageRecord(key.bytes(), value)));
     }
@@ -134,7 +134,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
      * snapshot replaces them. The replica's snapshot has changes that need no write, so a copy of the records takes its place.
      */
     public void makeDeterministic() {
-        appended = new TreeMap<>(Comparator.comparing(Key::bytes, Arrays::compare));
+        appended = new TreeMap<>(Comparator.comparing(StoreKey::bytes, Arrays::compare));
         appended.putAll(recovered);
         recovered.clear();
         recovered.putAll(appended);
@@ -176,7 +176,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     private void append(List<StorageRecord> records) {
         log.append(records);
         if (appended != null)
-            for (StorageRecord record : records) appended.compute(new Key(record.key()), (key, old) -> record.value());
+            for (StorageRecord record : records) appended.compute(new StoreKey(record.key()), (key, old) -> record.value());
     }
 
     /** Closes the files and gives up the directory's lock. Changes wait in memory until {@link #resume}. */
@@ -196,7 +196,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     public void resume(Driver driver) {
         Suspended since = suspended;
         if (since == null) return;
-        Map<Key, byte[]> found = new HashMap<>();
+        Map<StoreKey, byte[]> found = new HashMap<>();
         WriteAheadLog reopened = WriteAheadLog.open(directory, fsyncInterval, found);
         if (!reopened.isIntact() || !Arrays.equals(found.get(SUSPENSION), since.mark)) {
             reopened.close();
@@ -240,7 +240,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
                         .iterator());
     }
 
-    private static Stream<StorageRecord> copyOf(Map<Key, byte[]> values) {
+    private static Stream<StorageRecord> copyOf(Map<StoreKey, byte[]> values) {
         List<StorageRecord> records = new ArrayList<>();
         values.forEach((key, value) -> records.add(new StorageRecord(key.bytes(), value)));
         return records.stream();
@@ -253,11 +253,11 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
      * @param replica the machine's replica
      */
     public void restore(StateReplica replica, Consumer<? super Command> node) {
-        Iterator<Map.Entry<Key, byte[]>> remaining = recovered.entrySet().iterator();
+        Iterator<Map.Entry<StoreKey, byte[]>> remaining = recovered.entrySet().iterator();
         while (remaining.hasNext()) {
             List<StorageRecord> batch = new ArrayList<>();
             for (long size = 0; remaining.hasNext() && size < RESTORE_BATCH_BYTES; ) {
-                Map.Entry<Key, byte[]> entry = remaining.next();
+                Map.Entry<StoreKey, byte[]> entry = remaining.next();
                 remaining.remove();
                 batch.add(new StorageRecord(entry.getKey().bytes(), entry.getValue()));
                 size += entry.getKey().bytes().length + entry.getValue().length;

@@ -3,10 +3,10 @@ package dev.grapevine.store;
 import java.util.Arrays;
 
 /** A byte array with value semantics, for use as a map key. The array must not be modified. */
-public record Key(byte[] bytes) {
+public record StoreKey(byte[] bytes) {
     @Override
     public boolean equals(Object other) {
-        return other instanceof Key key && Arrays.equals(bytes, key.bytes);
+        return other instanceof StoreKey key && Arrays.equals(bytes, key.bytes);
     }
 
     @Override
@@ -16,6 +16,6 @@ public record Key(byte[] bytes) {
 
     @Override
     public String toString() {
-        return "Key" + Arrays.toString(bytes);
+        return "StoreKey" + Arrays.toString(bytes);
     }
 }
