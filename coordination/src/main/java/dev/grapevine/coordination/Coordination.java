@@ -104,7 +104,8 @@ public final class Coordination {
      * @param name 1 to 1024 bytes of UTF-8
      */
     public DistributedLock lock(String name) {
-        return new DistributedLock(runner, elections, GroupArguments.name("lock name", name), GroupRunner.DEFAULT_TIMEOUT);
+        return new DistributedLock(
+                runner, elections, GroupArguments.name("lock name", name), GroupRunner.DEFAULT_TIMEOUT);
     }
 
     /**

@@ -110,8 +110,8 @@ public final class Jobs {
     }
 
     private CompletableFuture<Void> control(String job, JobControl.Action action, byte[] headers) {
-        Call<Void> call =
-                new Call<>(runner, action.name().toLowerCase(Locale.ROOT) + " job", GroupArguments.name("job name", job));
+        Call<Void> call = new Call<>(
+                runner, action.name().toLowerCase(Locale.ROOT) + " job", GroupArguments.name("job name", job));
         return call.start(machine -> machine.jobs()
                 .control(
                         job,

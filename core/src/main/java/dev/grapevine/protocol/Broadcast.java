@@ -26,7 +26,8 @@ public record Broadcast(int fanout, long salt) {
     public List<Branch> branches(Member top, long start, Subtree subtree, List<Member> arc) {
         List<Member> below = new ArrayList<>(arc.size());
         for (Member member : arc) if (zoneDistance(top, member) <= subtree.zones()) below.add(member);
-        List<List<Member>> parts = new SpanningTree<Member>(member -> member, fanout, salt).branches(top.zone().hashCode(), below);
+        List<List<Member>> parts = new SpanningTree<Member>(member -> member, fanout, salt)
+                .branches(top.zone().hashCode(), below);
         List<Branch> branches = new ArrayList<>(parts.size());
         for (int i = 0; i < parts.size(); i++) {
             Member child = parts.get(i).getFirst();

@@ -9,9 +9,9 @@ import dev.grapevine.swim.Message.Announce;
 import dev.grapevine.swim.Message.Announce.Kind;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Set;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -38,7 +38,11 @@ final class PartialView implements ViewStrategy {
     private @Nullable Address probedPassive; // a passive peer that has not acked yet
 
     PartialView(
-            MembershipContext context, MemberUpdates memberUpdates, SeedList seeds, Prober prober, AntiEntropy antiEntropy) {
+            MembershipContext context,
+            MemberUpdates memberUpdates,
+            SeedList seeds,
+            Prober prober,
+            AntiEntropy antiEntropy) {
         this.context = context;
         this.memberUpdates = memberUpdates;
         this.seeds = seeds;

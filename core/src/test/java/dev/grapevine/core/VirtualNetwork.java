@@ -67,7 +67,8 @@ public final class VirtualNetwork {
 
     /** Returns a network without loss, on which everything takes the same time. */
     public static VirtualNetwork withDelay(long nanos) {
-        var network = new VirtualNetwork(RandomGeneratorFactory.of("L64X128MixRandom").create(0));
+        var network =
+                new VirtualNetwork(RandomGeneratorFactory.of("L64X128MixRandom").create(0));
         network.delay(nanos, nanos);
         return network;
     }

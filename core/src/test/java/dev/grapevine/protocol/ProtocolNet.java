@@ -1,9 +1,9 @@
 package dev.grapevine.protocol;
 
-import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.coordinates.engine.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -87,7 +87,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         Member self;
         P machine;
         boolean up = true;
-        final VirtualNetwork.Alarm alarm = network.alarm(() -> whenRunning(this, () -> handle(this, new Input.Tick<>())));
+        final VirtualNetwork.Alarm alarm =
+                network.alarm(() -> whenRunning(this, () -> handle(this, new Input.Tick<>())));
         long membershipUpdateAtNanos = Long.MIN_VALUE;
         long pausedUntilNanos;
         long suspendedNanos; // total time suspended, by which its monotonic clock lags
@@ -399,7 +400,16 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         if (!after.isLive()) kind = Kind.FAILED;
         else if (before != null && !before.isLive()) kind = Kind.RETURNED;
         Evidence evidence = new Evidence(
-                network.nowNanos(), after.status(), after.incarnation(), after.name(), List.of(), List.of(), 0, null, 0, "");
+                network.nowNanos(),
+                after.status(),
+                after.incarnation(),
+                after.name(),
+                List.of(),
+                List.of(),
+                0,
+                null,
+                0,
+                "");
         return new MemberChanged(kind, after, before, evidence);
     }
 
@@ -511,7 +521,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         if (to < 0 || to >= nodes.size()) return;
         Node peer = nodes.get(to);
         byte[] array = encoded.array();
-        Runnable receive = () -> handle(peer, new Input.Received<>(address(from.index), decoder.apply(ByteBuffer.wrap(array))));
+        Runnable receive =
+                () -> handle(peer, new Input.Received<>(address(from.index), decoder.apply(ByteBuffer.wrap(array))));
         if (!byStream) network.sendDatagram(from.index, to, () -> arrive(peer, receive));
         else if (!reaches(from, peer)) failStream(from, to, network.nextDelayNanos());
         else {
@@ -548,9 +559,11 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     /** Schedules an action for the present process of a node. */
     private void schedule(long atNanos, Node node, Runnable action) {
         long generation = node.self.generation();
-        network.at(atNanos, () -> whenRunning(node, () -> {
-            if (node.self.generation() == generation) action.run();
-        }));
+        network.at(
+                atNanos,
+                () -> whenRunning(node, () -> {
+                    if (node.self.generation() == generation) action.run();
+                }));
     }
 
     // ---- accessors

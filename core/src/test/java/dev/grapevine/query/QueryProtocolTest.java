@@ -109,7 +109,9 @@ class QueryProtocolTest {
     @Test
     void aQueryStaysWithinMaxMessagesPerMember() {
         Cluster cluster = new Cluster(30);
-        cluster.net.network().packetFilter((from, to) -> to != 0); // no response arrives, so the sender uses all its retries
+        cluster.net
+                .network()
+                .packetFilter((from, to) -> to != 0); // no response arrives, so the sender uses all its retries
         assertThat(cluster.result(Map.of(), 60_000 * MS).responses()).hasSize(1); // the sender's own response
         assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MAX_MESSAGES_PER_MEMBER);
     }

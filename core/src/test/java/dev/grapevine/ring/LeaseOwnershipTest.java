@@ -2,7 +2,6 @@ package dev.grapevine.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.BitSet;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
@@ -22,6 +21,7 @@ import dev.grapevine.ring.RingMessage.Renew;
 import dev.grapevine.ring.RingMessage.Renewal;
 import dev.grapevine.ring.RingMessage.Report;
 import dev.grapevine.swim.Members;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

@@ -3,7 +3,6 @@ package dev.grapevine.stack;
 import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.random;
 
-import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Command;
@@ -12,6 +11,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
@@ -51,10 +51,10 @@ class NodeNet {
     /** Starts {@code size} nodes, which join through the first one. */
     NodeNet(int size, @Nullable EncryptionKeys keys) {
         for (int i = 0; i < size; i++) {
- int node = i;
- nodes.add(new NodeMachine(settings(i, keys), random(i)));
- alarms.add(network.alarm(() -> handle(node, new Input.Tick())));
- }
+            int node = i;
+            nodes.add(new NodeMachine(settings(i, keys), random(i)));
+            alarms.add(network.alarm(() -> handle(node, new Input.Tick())));
+        }
         for (int i = 0; i < size; i++) {
             handle(i, new Input.Tick());
             if (i > 0) command(i, new MemberCommand.Join(List.of(address(1).toString())));

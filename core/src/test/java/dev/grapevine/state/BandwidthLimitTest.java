@@ -91,7 +91,8 @@ class BandwidthLimitTest {
         }
         long endNanos = 300 * StateCluster.SECOND;
 
-        assertThat(cluster.runUntilConverged(endNanos - cluster.network.nowNanos())).isPositive();
+        assertThat(cluster.runUntilConverged(endNanos - cluster.network.nowNanos()))
+                .isPositive();
         cluster.runUntil(endNanos);
         assertThat(cluster.bytes).isLessThan(300L * limit * cluster.nodes.length);
     }

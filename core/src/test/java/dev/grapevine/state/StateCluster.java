@@ -1,9 +1,8 @@
 package dev.grapevine.state;
 
-import java.util.Arrays;
-import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
@@ -15,6 +14,7 @@ import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.wire.Hash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -88,9 +88,11 @@ final class StateCluster {
         network = new VirtualNetwork(random);
         contexts = new NodeContext[size];
         alarms = new VirtualNetwork.Alarm[size];
-        Arrays.setAll(alarms, node -> network.alarm(() -> {
- if (up[node]) inject(node, new Input.Tick<>());
- }));
+        Arrays.setAll(
+                alarms,
+                node -> network.alarm(() -> {
+                    if (up[node]) inject(node, new Input.Tick<>());
+                }));
         lastCheckedHashes = new long[size];
         generations = new int[size];
         knownGenerations = new int[size][];

@@ -1,7 +1,7 @@
 package dev.grapevine.swim;
 
-import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.VirtualNetwork;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -106,7 +106,8 @@ class ZoneTreesTest {
         start(60, member -> member % 3);
         publish(1, guarantee);
         Set<Link> cut = new HashSet<>(crossings);
-        net.network().packetFilter((from, to) -> !cut.contains(new Link(from, to)) && !cut.contains(new Link(to, from)));
+        net.network()
+                .packetFilter((from, to) -> !cut.contains(new Link(from, to)) && !cut.contains(new Link(to, from)));
         publish(1, guarantee);
         net.network().packetFilter((from, to) -> true);
         publish(1, guarantee);

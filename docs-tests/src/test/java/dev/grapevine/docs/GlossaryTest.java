@@ -37,7 +37,9 @@ class GlossaryTest {
         Stream<String> names = texts("(core|node|coordination)/src/main/java/.*/[A-Z]\\w*\\.java")
                 .map(file -> file.getFileName().toString());
 
-        assertThat(names.filter(name -> !name.equals("Rumor.java"))).isNotEmpty().doesNotHaveDuplicates();
+        assertThat(names.filter(name -> !name.equals("Rumor.java")))
+                .isNotEmpty()
+                .doesNotHaveDuplicates();
     }
 
     private static Stream<Path> texts(String paths) {

@@ -1,11 +1,11 @@
 package dev.grapevine.transport.engine;
 
-import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Members;

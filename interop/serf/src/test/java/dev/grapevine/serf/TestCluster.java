@@ -1,19 +1,19 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.sim.Simulation;
-import dev.grapevine.sim.Partition;
-import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.Link;
-import dev.grapevine.sim.Latency;
-import dev.grapevine.sim.Host;
-import dev.grapevine.core.Machine;
-import dev.grapevine.core.Command;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.Machine;
 import dev.grapevine.serf.types.NodeAddress;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Latency;
+import dev.grapevine.sim.Link;
+import dev.grapevine.sim.Observer;
+import dev.grapevine.sim.Partition;
+import dev.grapevine.sim.Simulation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -56,7 +56,10 @@ final class TestCluster {
         @Override
         public void handle(Input input, long nowNanos, Effects effects) {
             this.nowNanos = nowNanos;
-            machine.handle(input instanceof Input.CommandReceived(long id, Injected(Input inner)) ? inner : input, nowNanos, effects);
+            machine.handle(
+                    input instanceof Input.CommandReceived(long id, Injected(Input inner)) ? inner : input,
+                    nowNanos,
+                    effects);
         }
 
         @Override
@@ -113,7 +116,8 @@ final class TestCluster {
         Address address = settings.address().address();
         // The simulator gives an address to one host only, even if that has crashed.
         for (Member old : members)
-            if (old.host.address().equals(address)) sim.move(old.host, Address.ipv4(0x7F15_0000 + members.size(), 7946));
+            if (old.host.address().equals(address))
+                sim.move(old.host, Address.ipv4(0x7F15_0000 + members.size(), 7946));
         Member member = new Member(settings.name(), address, new SerfMachine(settings, random.split()), sim);
         members.add(member);
         run(0);
@@ -143,7 +147,9 @@ final class TestCluster {
     }
 
     void partition(Predicate<Member> otherSide) {
-        int[] sides = members.stream().mapToInt(member -> otherSide.test(member) ? 1 : 0).toArray();
+        int[] sides = members.stream()
+                .mapToInt(member -> otherSide.test(member) ? 1 : 0)
+                .toArray();
         sim.network().heal().partition(new Partition.Groups(sides));
     }
 

@@ -176,7 +176,8 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     private void append(List<StorageRecord> records) {
         log.append(records);
         if (appended != null)
-            for (StorageRecord record : records) appended.compute(new StoreKey(record.key()), (key, old) -> record.value());
+            for (StorageRecord record : records)
+                appended.compute(new StoreKey(record.key()), (key, old) -> record.value());
     }
 
     /** Closes the files and gives up the directory's lock. Changes wait in memory until {@link #resume}. */
