@@ -1,8 +1,9 @@
-package dev.grapevine.sim.broadcast;
+package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -13,14 +14,6 @@ import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolContext;
-import dev.grapevine.sim.internal.Quantile;
-import dev.grapevine.topic.PublisherId;
-import dev.grapevine.topic.RingNeighbors;
-import dev.grapevine.topic.TopicCommand;
-import dev.grapevine.topic.TopicEvent;
-import dev.grapevine.topic.TopicMessage;
-import dev.grapevine.topic.TopicProtocol;
-import dev.grapevine.topic.TopicSettings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,22 +21,22 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many {@link TopicProtocol} instances in virtual time, without the rest of the stack. Links carry encoded bytes
+ * Runs many {@link TopicProtocol} instances on a {@link VirtualNetwork}, without the rest of the stack. Links carry encoded bytes
  * with independent loss and one hop time plus up to 10 % jitter. All nodes share one membership view, which reflects a
  * crash after {@link #DETECTION_NANOS}.
  */
-public final class TopicCluster {
+final class TopicCluster {
     /** Time from a crash until the other nodes' links change. */
     public static final long DETECTION_NANOS = 3_000_000_000L;
 
     private static final long HOP_NANOS = 1_000_000;
+    private static final long COMPARE_NANOS = 500_000_000;
     private static final int RETENTION_MILLIS = 60_000;
     private static final long ROUND_TRIP_NANOS = 2_000_000;
     private static final long BUFFER_BYTES = 32 << 20;
@@ -87,23 +80,7 @@ public final class TopicCluster {
         public double latencyMillis(double quantile) {
             if (latencies.isEmpty()) return 0;
             latencies.sort(null);
-            return latencies.get(Quantile.index(latencies.size(), quantile)) / 1e6;
-        }
-    }
-
-    private sealed interface Action {
-        record Arrival(int from, byte[] bytes) implements Action {}
-
-        record Wake() implements Action {}
-
-        record Detected(List<Integer> crashed) implements Action {}
-    }
-
-    private record ScheduledAction(long at, long order, int to, Action action) implements Comparable<ScheduledAction> {
-        @Override
-        public int compareTo(ScheduledAction other) {
-            int byTime = Long.compare(at, other.at);
-            return byTime == 0 ? Long.compare(order, other.order) : byTime;
+            return latencies.get(Math.max(0, (int) Math.ceil(quantile * latencies.size()) - 1)) / 1e6;
         }
     }
 
@@ -112,9 +89,11 @@ public final class TopicCluster {
         final Member self;
         final TopicProtocol topics;
         final Map<PublisherId, List<Long>> deliveries = new LinkedHashMap<>();
-        final long startNanos = nowNanos;
+        final long startNanos = network.nowNanos();
         Set<Integer> links = Set.of();
-        long wakeNanos = Long.MAX_VALUE;
+        final VirtualNetwork.Alarm alarm = network.alarm(() -> {
+            if (!this.down) handle(this, new Input.Tick<>());
+        });
         long slowUntilNanos;
         boolean down;
         boolean undetected; // down, but not yet detected
@@ -129,12 +108,12 @@ public final class TopicCluster {
 
         @Override
         public long nowNanos() {
-            return nowNanos;
+            return network.nowNanos();
         }
 
         @Override
         public long epochMillis() {
-            return nowNanos / 1_000_000;
+            return network.nowNanos() / 1_000_000;
         }
 
         @Override
@@ -155,7 +134,9 @@ public final class TopicCluster {
         @Override
         public List<Address> samplePeers(int count) {
             Node other = view.get(random.nextInt(view.size()));
-            return other == this || other.down || !reaches(index, other.index) ? List.of() : List.of(other.address());
+            return other == this || other.down || !network.connects(index, other.index)
+                    ? List.of()
+                    : List.of(other.address());
         }
 
         @Override
@@ -181,15 +162,10 @@ public final class TopicCluster {
     private final RandomGenerator random;
     private final List<Node> nodes = new ArrayList<>();
     private final Map<String, Member> byName = new HashMap<>();
-    private final PriorityQueue<ScheduledAction> queue = new PriorityQueue<>();
+    private final VirtualNetwork network;
     private final Map<PublisherId, List<Long>> published = new LinkedHashMap<>(); // times, by sequence - 1
     private Metrics metrics = new Metrics();
     private List<Node> view = List.of(); // the shared membership view
-    private long nowNanos;
-    private long order;
-    private double loss;
-    private int[] side = new int[0];
-    private long comparedNanos;
     private int rejected;
     private long lost;
     private int accepted;
@@ -197,6 +173,9 @@ public final class TopicCluster {
     /** Creates a cluster of {@code size} nodes with a converged view. */
     public TopicCluster(int size, long seed) {
         random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
+        network = new VirtualNetwork(random);
+        network.delay(HOP_NANOS, HOP_NANOS + HOP_NANOS / 10);
+        network.after(COMPARE_NANOS, this::compareDigests);
         for (int i = 0; i < size; i++) add();
         relink();
     }
@@ -227,15 +206,15 @@ public final class TopicCluster {
     private void linked(Node node, int to, Status status) {
         Member member = nodes.get(to).self.withStatus(status, 0);
         Kind kind = status == Status.ALIVE ? Kind.JOINED : Kind.FAILED;
-        Evidence evidence =
-                new Evidence(nowNanos, status, 0, member.name(), List.of(), List.of(), 0, null, 0, "links changed");
+        Evidence evidence = new Evidence(
+                network.nowNanos(), status, 0, member.name(), List.of(), List.of(), 0, null, 0, "links changed");
         handle(node, new Input.MembershipChanged<>(new MemberChanged(kind, member, null, evidence)));
     }
 
     // Test actions.
 
     public void loss(double probability) {
-        loss = probability;
+        network.loss(probability);
     }
 
     /** Adds a member, which all others know at once. */
@@ -256,19 +235,23 @@ public final class TopicCluster {
             nodes.get(node).down = true;
             nodes.get(node).undetected = true;
         }
-        queue.add(new ScheduledAction(
-                nowNanos + DETECTION_NANOS, order++, members.getFirst(), new Action.Detected(List.copyOf(members))));
+        List<Integer> crashed = List.copyOf(members);
+        network.after(DETECTION_NANOS, () -> {
+            for (int node : crashed) nodes.get(node).undetected = false;
+            relink();
+        });
     }
 
     /** Partitions the first {@code count} nodes from the others; 0 heals the partition. */
     public void partition(int count) {
-        side = new int[nodes.size()];
+        int[] side = new int[nodes.size()];
         for (int i = 0; i < count; i++) side[i] = 1;
+        network.partition(side);
     }
 
     /** Stalls a node for the given time and queues its messages. */
     public void slow(int node, long nanos) {
-        nodes.get(node).slowUntilNanos = nowNanos + nanos;
+        nodes.get(node).slowUntilNanos = network.nowNanos() + nanos;
     }
 
     public void publish(int node, Guarantee guarantee, byte[] bytes) {
@@ -320,80 +303,43 @@ public final class TopicCluster {
 
     /** Advances virtual time by {@code nanos}. */
     public void run(long nanos) {
-        long end = nowNanos + nanos;
-        while (true) {
-            long compare = comparedNanos + 500_000_000L;
-            ScheduledAction next = queue.peek();
-            long at = Math.min(next == null ? Long.MAX_VALUE : next.at(), compare);
-            if (at > end) break;
-            nowNanos = Math.max(nowNanos, at);
-            if (next == null || next.at() > compare) {
-                comparedNanos = compare;
-                compareDigests();
-            } else {
-                queue.poll();
-                dispatch(next);
-            }
-        }
-        nowNanos = end;
+        network.run(nanos);
     }
 
     // Emulates the digests piggybacked on probes: about once per second, each node compares with one random member.
     private void compareDigests() {
+        network.after(COMPARE_NANOS, this::compareDigests);
         for (Node node : nodes) {
             if (node.down || random.nextBoolean()) continue;
             for (Address peer : node.samplePeers(1))
-                if (node.topics.digest(nowNanos)
-                        != nodes.get(index(peer)).topics.digest(nowNanos))
+                if (node.topics.digest(network.nowNanos())
+                        != nodes.get(index(peer)).topics.digest(network.nowNanos()))
                     handle(node, new Input.DigestMismatch<>(peer));
         }
-    }
-
-    private boolean reaches(int from, int to) {
-        if (side.length == 0) return true;
-        int a = from < side.length ? side[from] : 0;
-        int b = to < side.length ? side[to] : 0;
-        return a == b;
     }
 
     private static int index(Address address) {
         return (int) address.low() - FIRST_ADDRESS;
     }
 
-    private void dispatch(ScheduledAction entry) {
-        Node node = nodes.get(entry.to());
-        switch (entry.action()) {
-            case Action.Detected(List<Integer> crashed) -> {
-                for (int index : crashed) nodes.get(index).undetected = false;
-                relink();
-            }
-            case Action.Arrival(int from, byte[] bytes) -> {
-                if (node.down) return;
-                if (nowNanos < node.slowUntilNanos) {
-                    queue.add(new ScheduledAction(node.slowUntilNanos, order++, entry.to(), entry.action()));
-                    return;
-                }
-                TopicMessage message = TopicMessage.decode(ByteBuffer.wrap(bytes));
-                if (message instanceof TopicMessage.Payload) metrics.payloadsReceived++;
-                handle(node, new Input.Received<>(nodes.get(from).address(), message));
-            }
-            case Action.Wake() -> {
-                if (node.wakeNanos != entry.at() || node.down) return;
-                node.wakeNanos = Long.MAX_VALUE;
-                handle(node, new Input.Tick<>());
-            }
+    private void arrive(Node from, Node to, byte[] bytes) {
+        if (to.down) return;
+        if (network.nowNanos() < to.slowUntilNanos) {
+            network.at(to.slowUntilNanos, () -> arrive(from, to, bytes));
+            return;
         }
+        TopicMessage message = TopicMessage.decode(ByteBuffer.wrap(bytes));
+        if (message instanceof TopicMessage.Payload) metrics.payloadsReceived++;
+        handle(to, new Input.Received<>(from.address(), message));
     }
 
     private void handle(Node node, Input<TopicMessage, TopicCommand> input) {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         node.topics.handle(input, node, effects);
-        if (node.topics.nextDeadlineNanos() <= nowNanos) node.topics.handle(new Input.Tick<>(), node, effects);
+        if (node.topics.nextDeadlineNanos() <= network.nowNanos())
+            node.topics.handle(new Input.Tick<>(), node, effects);
         for (Effect<TopicMessage> effect : effects) perform(node, effect);
-        long next = node.topics.nextDeadlineNanos();
-        if (next >= node.wakeNanos || next == Long.MAX_VALUE) return;
-        node.wakeNanos = Math.max(next, nowNanos);
-        queue.add(new ScheduledAction(node.wakeNanos, order++, node.index, new Action.Wake()));
+        node.alarm.ringBy(node.topics.nextDeadlineNanos());
     }
 
     private void perform(Node node, Effect<TopicMessage> effect) {
@@ -427,13 +373,13 @@ public final class TopicCluster {
                 .add(delivered.firstSequence());
         List<Long> times = published.computeIfAbsent(delivered.publisher(), key -> new ArrayList<>());
         if (delivered.hops() == 0) {
-            times.add(nowNanos);
+            times.add(network.nowNanos());
             return;
         }
         metrics.deliveries++;
         metrics.lastHop = Math.max(metrics.lastHop, delivered.hops());
         long at = times.get((int) delivered.firstSequence() - 1);
-        if (at >= node.startNanos) metrics.latencies.add(nowNanos - at);
+        if (at >= node.startNanos) metrics.latencies.add(network.nowNanos() - at);
     }
 
     private void transmit(int from, int to, TopicMessage message, boolean byStream) {
@@ -444,12 +390,13 @@ public final class TopicCluster {
         } else {
             metrics.controlBytes += size;
         }
-        if (!byStream && loss > 0 && random.nextDouble() < loss || !reaches(from, to)) return;
+        if (!network.connects(from, to)) return;
         ByteBuffer encoded = ByteBuffer.allocate(size);
         message.encode(encoded);
         if (encoded.hasRemaining()) throw new IllegalStateException("the size of " + message + " is wrong");
-        long at = nowNanos + HOP_NANOS + random.nextLong(HOP_NANOS / 10);
-        queue.add(new ScheduledAction(at, order++, to, new Action.Arrival(from, encoded.array())));
+        Runnable arrival = () -> arrive(nodes.get(from), nodes.get(to), encoded.array());
+        if (byStream) network.sendOnStream(from, to, arrival);
+        else network.sendDatagram(from, to, arrival);
     }
 
     // Delivery guarantees.

@@ -1,9 +1,8 @@
-package dev.grapevine.sim.broadcast;
+package dev.grapevine.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.topic.PublisherId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
