@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,6 +25,7 @@ class HostFailureDetectionTest {
 
     @ParameterizedTest(name = "{0} agents")
     @ValueSource(ints = {3, 20})
+    @Tag("slow")
     void aPoweredOffHostIsDetectedWithinThreeSeconds(int agents) {
         List<Double> suspected = new ArrayList<>();
         List<Double> critical = new ArrayList<>();

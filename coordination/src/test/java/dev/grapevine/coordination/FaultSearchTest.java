@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
 /** Contended locks and a fast job, under a fault every few seconds. Node 0 never stops, and the others only one at a time. */
 class FaultSearchTest {
@@ -45,11 +46,13 @@ class FaultSearchTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void locksExcludeAndNoOccurrenceRepeats(SimulatedCluster cluster) {
         search(cluster);
     }
 
     @GrapevineTest(nodes = 24, seeds = 1)
+    @Tag("slow")
     void alsoInAGroupWithATree(SimulatedCluster cluster) {
         search(cluster);
     }

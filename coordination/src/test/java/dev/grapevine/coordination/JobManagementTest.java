@@ -17,6 +17,7 @@ import dev.grapevine.testkit.SimulatedCluster;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** What {@code grapevine jobs} shows and does in a rollout and in an outage. */
 class JobManagementTest {
@@ -43,6 +44,7 @@ class JobManagementTest {
     }
 
     @GrapevineTest(nodes = 3)
+    @Tag("slow")
     void theScheduleOfACanaryIsShownUntilItIsWithdrawn(SimulatedCluster cluster) {
         Groups.start(cluster);
         group(cluster, 1).jobs().schedule("j", AT_THREE, run -> {});
@@ -59,6 +61,7 @@ class JobManagementTest {
     }
 
     @GrapevineTest(nodes = 3)
+    @Tag("slow")
     void aTriggerWithoutAQuorumIsRefusedAndDoesNotRunLater(SimulatedCluster cluster) {
         List<JobRun> runs = deploy(cluster);
         Fault outage = cluster.partition(0);
@@ -78,6 +81,7 @@ class JobManagementTest {
     }
 
     @GrapevineTest(nodes = 3)
+    @Tag("slow")
     void aTriggerAtTheStartOfAnOutageSaysInTimeThatItMayStillRun(SimulatedCluster cluster) {
         deploy(cluster);
         cluster.partition(0);

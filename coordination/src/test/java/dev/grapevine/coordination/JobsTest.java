@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 class JobsTest {
@@ -68,6 +69,7 @@ class JobsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void noTickIsLostOrDoubledInARolloutACrashAndWithOneReplica(SimulatedCluster cluster) {
         InMemoryArbiter arbiter = new InMemoryArbiter();
         cluster.settings(i -> Grapevine.builder("node-" + i).arbiter(arbiter));
@@ -199,6 +201,7 @@ class JobsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aDataDirectoryKeepsTheRecordThroughACrashOfAll(SimulatedCluster cluster, @TempDir Path folder) {
         cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(folder.resolve("node-" + i)));
         List<JobRun> runs = deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT, run -> {});

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -67,6 +68,7 @@ class LargeGroupTest {
     }
 
     @GrapevineTest(nodes = MEMBERS, seeds = 1)
+    @Tag("slow")
     void jobsThatOnlyTwoMembersHaveRunOnTimeAndFailOver(SimulatedCluster cluster) {
         Groups.start(cluster);
         Map<String, Integer> runs = new TreeMap<>();
@@ -85,6 +87,7 @@ class LargeGroupTest {
     }
 
     @GrapevineTest(nodes = MEMBERS, seeds = 1)
+    @Tag("slow")
     void aHolderThatIsSlowToHandOverKeepsItsLocks(SimulatedCluster cluster) {
         Groups.start(cluster);
         for (int i = 0; i < 20; i++)
@@ -100,6 +103,7 @@ class LargeGroupTest {
     }
 
     @GrapevineTest(nodes = MEMBERS, seeds = 1)
+    @Tag("slow")
     void aBrokenLinkOfTheTreeStopsNeitherLocksNorJobs(SimulatedCluster cluster) {
         Groups.start(cluster);
         // Members 10 to 19 are neighbors in the tree, and lose each other. Member 0 reaches all, and owns all keys.
@@ -114,6 +118,7 @@ class LargeGroupTest {
     }
 
     @GrapevineTest(nodes = 20, seeds = 1)
+    @Tag("slow")
     void aTimeoutNamesOnlyTheSilentMember(SimulatedCluster cluster) {
         var groups = cluster.deploy(
                 node -> Coordination.open(node, "shop", RingOptions.exclusive(3).withLeaseTime(ofSeconds(60))));
@@ -138,6 +143,7 @@ class LargeGroupTest {
     }
 
     @GrapevineTest(nodes = 20, seeds = 1)
+    @Tag("slow")
     void keysThatKeepTheirOwnerDoNotWaitForASlowMember(SimulatedCluster cluster) {
         Groups.start(cluster);
         for (int i = 1; i < cluster.size(); i++) cluster.node(i).setTags(Map.of("weight", "0"));

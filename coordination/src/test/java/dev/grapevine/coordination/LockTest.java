@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 class LockTest {
     private static DistributedLock lock(SimulatedCluster cluster, int index) {
@@ -90,6 +91,7 @@ class LockTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 2)
+    @Tag("slow")
     void locksSurviveTheirOwnersAndLostRenewals(SimulatedCluster cluster) {
         start(cluster);
         List<Lease> leases = IntStream.range(0, 20)
@@ -107,6 +109,7 @@ class LockTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void aHolderThatIsCutOffIsToldBeforeTheNextGetsTheLock(SimulatedCluster cluster) {
         start(cluster);
         Lease first = take(cluster, 0);
@@ -123,6 +126,7 @@ class LockTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void aReservationOutlastsItsHolderAndARolloutAndIsNeverShortened(SimulatedCluster cluster) {
         start(cluster);
         Lease lease = take(cluster, 0);
@@ -174,6 +178,7 @@ class LockTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void tokensKeepGrowingBeyondThoseOfOneEpoch(SimulatedCluster cluster) {
         DistributedLock lock = Coordination.open(cluster.node(0), "alone", RingOptions.exclusive(1))
                 .lock("l");

@@ -14,6 +14,7 @@ import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 class RateLimiterTest {
     private static final RateLimit DAILY = RateLimit.of(10, Duration.ofDays(1));
@@ -45,6 +46,7 @@ class RateLimiterTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aChangedLimitHoldsAtOnceAndADenialSaysWhenToRetry(SimulatedCluster cluster) {
         start(cluster);
         assertThat(exhaust(cluster, DAILY)).containsOnly(10L);
@@ -59,6 +61,7 @@ class RateLimiterTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void bucketsSurviveARolloutAndACrashCostsOneBurst(SimulatedCluster cluster) {
         start(cluster);
         exhaust(cluster, DAILY);

@@ -7,6 +7,7 @@ import dev.grapevine.core.AggregateResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the convergence rate of gossip averaging with published rates. */
@@ -61,6 +62,7 @@ class AveragingRateTest {
 
     /** The error must fall to a millionth of the initial standard deviation within 24 cycles. */
     @Test
+    @Tag("slow")
     void tenPercentLossHardlySlowsTheExchange() {
         Rates rates = pushPull(1000, 2, 0.1, 2_000_000);
         assertThat(rates.cycles()[2]).isLessThanOrEqualTo(24);

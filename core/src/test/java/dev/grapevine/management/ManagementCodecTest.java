@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ManagementCodecTest {
@@ -46,6 +47,7 @@ class ManagementCodecTest {
     }
 
     @Test
+    @Tag("slow")
     void everyTruncationAndChangedByteIsDecodedOrRejected() {
         RingInfo ring = new RingInfo("r", "", 3, 2, 0.5, List.of(), List.of("p"), Map.of("a", Long.MAX_VALUE));
         RingsReport report = new RingsReport("a", List.of(ring), Map.of());

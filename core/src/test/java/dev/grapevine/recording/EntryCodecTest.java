@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EntryCodecTest {
@@ -328,6 +329,7 @@ class EntryCodecTest {
     }
 
     @Test
+    @Tag("slow")
     void everyBitFlipIsDetectedAndEveryTornTailIsIgnored() {
         List<Input> inputs = new ArrayList<>(inputs());
         inputs.remove(4); // the 70,000-byte input

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RpcProtocolTest {
@@ -203,6 +204,7 @@ class RpcProtocolTest {
      * Every request completes once. It is handled at most once and in order, and never by a process that started later.
      */
     @Test
+    @Tag("slow")
     void deliveryIsAtMostOnceAndOrderedUnderFaults() {
         TestRuns.forEachSeed(50, 300, RpcProtocolTest::runWithFaults);
     }

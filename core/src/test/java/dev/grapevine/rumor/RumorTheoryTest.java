@@ -75,6 +75,7 @@ class RumorTheoryTest {
         "1000, PUSH_PULL, 1, 9.1511, 0.5012, 8",
         "1000, PUSH_PULL, 3, 5.0615, 0.2402, 8",
     })
+    @Tag("slow")
     void synchronousRoundsMatchTheory(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
         int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)

@@ -58,6 +58,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -408,6 +409,7 @@ class ExtremeValuesTest {
     }
 
     @Test
+    @Tag("slow")
     void aForgedVersionHidesNoLaterUpdates() {
         Net net = new Net();
         StateReplica owner = net.nodes.get(1).state();
@@ -422,6 +424,7 @@ class ExtremeValuesTest {
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Tag("slow")
     void extremeNumbersNeitherHangANodeNorHideItsMessages() {
         Net first = new Net();
         assertThat(first.checkAllProtocols()).isEmpty();

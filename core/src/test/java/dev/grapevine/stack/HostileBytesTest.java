@@ -27,6 +27,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -171,6 +172,7 @@ class HostileBytesTest {
     /** Mutates message bodies but keeps the checksum valid, so that the node decodes them. */
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {4, 5})
+    @Tag("slow")
     void mutatedMessagesWithAValidChecksumNeverThrow(long seed) {
         RandomGenerator random = random(seed);
         NodeMachine node = nodeWithMembers(null);

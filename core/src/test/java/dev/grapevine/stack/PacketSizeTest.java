@@ -8,6 +8,7 @@ import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.EncryptionKeys;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -21,6 +22,7 @@ class PacketSizeTest {
      */
     @ParameterizedTest(name = "with a key: {0}")
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void membershipStaysWithinTheBasePacketSize(boolean encrypted) {
         int[] maxBytes = {0};
         NodeNet net = new NodeNet(NODES, encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null) {

@@ -80,6 +80,7 @@ class BandwidthLimitTest {
 
     /** Congestion collapse: digests and requests alone would exceed the limit, and leave nothing for the updates. */
     @Test
+    @Tag("slow")
     void aClusterRecoversFromAnOverloadWithinItsLimit() {
         int limit = 1_024;
         StateCluster cluster = new StateCluster(30, StateCluster.settings(INTERVAL, limit), 1);

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -38,6 +39,7 @@ class LwwMapTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void theNewestWriteOrRemovalWins(long seed) {
         StateCluster cluster = new StateCluster(5, StateCluster.settings(INTERVAL), seed);
         RandomGenerator random = cluster.random();

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -107,6 +108,7 @@ class ModelCheckTest {
 
     @ParameterizedTest(name = "LWW: {0}")
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void everyInterleavingConvergesAndResurrectsNothing(boolean isLww) {
         Deque<World> frontier = new ArrayDeque<>();
         Set<String> visited = new HashSet<>();

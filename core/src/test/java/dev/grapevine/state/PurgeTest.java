@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -13,6 +14,7 @@ class PurgeTest {
     private static final long SECOND = StateCluster.SECOND;
 
     @Test
+    @Tag("slow")
     void underSteadyExpiryOneMemberKeepsTheDeletesBounded() {
         List<StateStore> stores = List.of(new StateStore(), new StateStore());
         String map = Namespaces.lwwMap("x");
@@ -34,6 +36,7 @@ class PurgeTest {
     /** If all did, a member's return would be followed by N writes per delete, each replicated to N members. */
     @ParameterizedTest
     @ValueSource(ints = {0, 6})
+    @Tag("slow")
     void oneMemberConvertsTheDeletesThatBecameOverdueInAnOutage(int absent) {
         StateCluster cluster = new StateCluster(7, StateCluster.settings(SECOND / 5), 1);
         cluster.checkInvariants = false;

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -113,6 +114,7 @@ class ReconciliationCostTest {
         "8, 20, true",
         "64, 10, true"
     })
+    @Tag("slow")
     void theCostOfMissedDeletesIsProportionalToTheDifference(int differences, int nightlyRuns, boolean changed) {
         int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
         Snapshot all = snapshot(ENTRIES, false);

@@ -25,6 +25,7 @@ class StaleSessionTest {
     /** The sizes lead to equal sets, a listing, cached symbols and an encoder. */
     @ParameterizedTest
     @CsvSource({"5, 5", "9, 1", "300, 305", "5000, 5400"})
+    @Tag("slow")
     void aDuplicateRequestReachesTheRespondersNextProcess(int local, int remote) {
         DrivenReplica initiator = withWrites(local);
         List<StateMessage> compare = start(initiator);
@@ -111,6 +112,7 @@ class StaleSessionTest {
 
     @ParameterizedTest
     @CsvSource({"5, 5", "0, 5", "9, 1", "300, 305", "5000, 5170", "5000, 5400"})
+    @Tag("slow")
     void neitherARetryNorWritesInBetweenFailASession(int local, int remote) {
         DrivenReplica initiator = withWrites(local);
         DrivenReplica responder = withWrites(remote - 1);

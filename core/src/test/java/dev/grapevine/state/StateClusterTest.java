@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -80,6 +81,7 @@ class StateClusterTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void writersUnderLossAndAPartitionConverge(long seed) {
         StateCluster cluster = new StateCluster(7, StateCluster.settings(INTERVAL), seed);
         cluster.network.loss(0.2);
@@ -475,6 +477,7 @@ class StateClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void noDeletedKeyIsResurrectedUnderRandomFaults() {
         TestRuns.forEachSeed(40, 2_000, seed -> {
             StateCluster cluster = Chaos.run(5, seed, 60);
@@ -487,6 +490,7 @@ class StateClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void noDeletedKeyIsResurrectedWhileStreamsAreInterrupted() {
         TestRuns.forEachSeed(
                 10,
@@ -498,6 +502,7 @@ class StateClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void noWriteIsLostOrResurrectedUnderDuplicatesAndRestarts() {
         TestRuns.forEachSeed(
                 10,
@@ -546,6 +551,7 @@ class StateClusterTest {
      */
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"with nothing", "with its disk", "under a new name"})
+    @Tag("slow")
     void theCostOfAWriteDoesNotGrowWithTheNumberOfEarlierProcesses(String restartMode) {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL), 1);
         cluster.freshNames = restartMode.equals("under a new name");

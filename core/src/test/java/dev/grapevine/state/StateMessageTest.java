@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -100,6 +101,7 @@ public class StateMessageTest {
 
     @ParameterizedTest
     @MethodSource("messages")
+    @Tag("slow")
     void changedBytesAreRejectedOrFormAValidMessage(StateMessage message) {
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", 7));

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -65,6 +66,7 @@ class StorageCodecTest {
 
     @ParameterizedTest
     @MethodSource("entries")
+    @Tag("slow")
     void anEntryRoundTripsAndACorruptOneIsRejected(KeyedEntry saved) {
         byte[] key = StorageCodec.key(saved.key());
         byte[] value = StorageCodec.value(saved);
@@ -85,6 +87,7 @@ class StorageCodecTest {
     }
 
     @Test
+    @Tag("slow")
     void aContextIsReadAsWrittenAndOtherBytesAreRejected() {
         VersionVector context = VersionVector.of(A, 300).with(B, 1).with(new Origin("c", 1L << 40, true), 1L << 50);
         byte[] good = context.bytes();

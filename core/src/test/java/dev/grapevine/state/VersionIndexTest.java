@@ -7,12 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class VersionIndexTest {
     @ParameterizedTest
     @ValueSource(strings = {"ascending", "descending", "random"})
+    @Tag("slow")
     void anIndexBehavesLikeASortedMap(String order) {
         SplittableRandom random = new SplittableRandom(1);
         VersionIndex index = new VersionIndex();

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -259,6 +260,7 @@ class TopicNetTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
     void anOutageOfDaysIsReportedAsMissed(boolean suspended) {
         start(4);
         if (suspended) net.suspend(3, 48 * HOUR);
@@ -578,6 +580,7 @@ class TopicNetTest {
     }
 
     @Test
+    @Tag("slow")
     void evictingLogsCausesNoDuplicateDelivery() {
         var small = new ProtocolNet<TopicMessage, TopicCommand, TopicProtocol>(
                 TopicMessage::decode,
@@ -619,6 +622,7 @@ class TopicNetTest {
     }
 
     @Test
+    @Tag("slow")
     void membersCatchUpOnABurstWithinASecondOfABlackout() {
         start(20);
         assertThat(burst(5_000, 0)).isLessThan(SECOND / 2);
@@ -627,6 +631,7 @@ class TopicNetTest {
     }
 
     @Test
+    @Tag("slow")
     void aBurstTakesAtMostThreeTimesAsLongIfFivePercentOfAllPacketsAreLost() {
         start(20);
         long losslessNanos = burst(5_000, 0);

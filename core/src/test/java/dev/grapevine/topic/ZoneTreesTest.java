@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -74,6 +75,7 @@ class ZoneTreesTest {
     }
 
     @Test
+    @Tag("slow")
     void aPayloadEntersEachOtherZoneOnceAndPublishersUseDifferentGateways() {
         start(90, member -> member % 3);
         assertThat(publish(PUBLISHERS, Guarantee.RELIABLE)).isBetween(2.0, 2.1);

@@ -10,6 +10,7 @@ import javax.tools.DiagnosticCollector;
 import javax.tools.JavaFileObject;
 import javax.tools.ToolProvider;
 import org.commonmark.node.FencedCodeBlock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ class JavaSamplesTest {
             .toList();
 
     @Test
+    @Tag("slow")
     void everySampleCompiles(@TempDir Path classes) {
         assertThat(SAMPLES).isNotEmpty();
         DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();

@@ -6,9 +6,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Profile;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The same example code on real sockets. */
+@Tag("smoke")
 class FeatureFlagsIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 

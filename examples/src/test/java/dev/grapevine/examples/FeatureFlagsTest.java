@@ -7,11 +7,13 @@ import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 
 class FeatureFlagsTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
     @GrapevineTest(nodes = 10, seeds = 20)
+    @Tag("slow")
     void everyNodeSeesAChangeIncludingOneThatWasDown(SimulatedCluster cluster) {
         Deployment<FeatureFlags> flags = cluster.deploy(FeatureFlags::new);
         cluster.restart(7);
@@ -32,6 +34,7 @@ class FeatureFlagsTest {
     }
 
     @GrapevineTest(nodes = 8, seeds = 20)
+    @Tag("slow")
     void conflictingWritesConvergeAfterAPartition(SimulatedCluster cluster) {
         Deployment<FeatureFlags> flags = cluster.deploy(FeatureFlags::new);
         Fault split = cluster.partitionInHalves();

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 
 /** The scheduler's guarantees, with and without faults. For more seeds: {@code -Dgrapevine.seeds=10000}. */
 class SchedulerTest {
@@ -91,6 +92,7 @@ class SchedulerTest {
     }
 
     @GrapevineTest(nodes = MEMBERS, seeds = 20)
+    @Tag("slow")
     void eachRunHappensOnceWhileMembersLeaveAndJoin(SimulatedCluster cluster) {
         Jobs jobs = new Jobs(cluster);
         long from = jobs.now();
@@ -149,6 +151,7 @@ class SchedulerTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void aMemberWithQueuedWritesRepeatsNoRun(SimulatedCluster cluster) {
         List<Scheduler.Run> runs = new ArrayList<>();
         Scheduler scheduler = new Scheduler(cluster.node(0), 1).every(Duration.ofDays(1), "job", runs::add);
@@ -175,6 +178,7 @@ class SchedulerTest {
     }
 
     @GrapevineTest(nodes = MEMBERS, seeds = 40)
+    @Tag("slow")
     void aFaultMayRepeatARunButLosesNone(SimulatedCluster cluster) {
         Jobs jobs = new Jobs(cluster);
         long from = jobs.now();

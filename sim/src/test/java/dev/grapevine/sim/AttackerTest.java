@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -97,6 +98,7 @@ class AttackerTest {
     }
 
     @Test
+    @Tag("slow")
     void replayedPacketsAreIgnored() {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
         cluster(EncryptionKeys.of(key(1)));
@@ -124,6 +126,7 @@ class AttackerTest {
 
     /** The replay window cannot catch these packets: the receiver has seen neither them nor any later one. */
     @Test
+    @Tag("slow")
     void packetsDelayedByHoursAreRejected() {
         nodes = TestRuns.size(3, 6);
         cluster(EncryptionKeys.of(key(1)));
@@ -141,6 +144,7 @@ class AttackerTest {
     }
 
     @Test
+    @Tag("slow")
     void memberRejoinsAfterHoursOfIsolation() {
         nodes = TestRuns.size(3, 6);
         cluster(EncryptionKeys.of(key(1)));

@@ -16,6 +16,7 @@ import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.MembershipSettings;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -146,6 +147,7 @@ class NodeIdentityTest {
         "-1, false, 0",
         "-100000000000, true, 0"
     })
+    @Tag("slow")
     void restartedNodeReclaimsItsNameDespiteClockSkew(long offset, boolean elsewhere, int downSeconds) {
         cluster();
         Host host = sim.hosts().get(2);
@@ -181,6 +183,7 @@ class NodeIdentityTest {
 
     @ParameterizedTest(name = "the minority includes n{0}")
     @ValueSource(ints = {1, 4})
+    @Tag("slow")
     void nameConflictAcrossPartitionHasOneWinner(int peer) {
         cluster();
         Partition partition =
@@ -256,6 +259,7 @@ class NodeIdentityTest {
     }
 
     @Test
+    @Tag("slow")
     void failedMemberIsReapedAfterThreeDays() {
         assertThat(settings.reapFailedAfterNanos()).isEqualTo(Duration.ofDays(3).toNanos());
         Duration hour = Duration.ofMinutes(TestRuns.size(2, 60)); // an ordinary build compresses time

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests complete nodes that use partial views (HyParView). */
@@ -69,6 +70,7 @@ class OverlaySimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void everyMessageReachesAllNodesThroughLossCrashesAndLateJoins() {
         sim.network().link(Link.LAN.loss(0.05));
         start(200);
@@ -89,6 +91,7 @@ class OverlaySimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void survivingTenthReconnectsWithoutTheSeed() {
         start(400);
         sim.runFor(Duration.ofSeconds(30));
@@ -115,6 +118,7 @@ class OverlaySimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void idleTrafficDoesNotGrowWithTheCluster() {
         start(30);
         sim.runFor(Duration.ofSeconds(60));

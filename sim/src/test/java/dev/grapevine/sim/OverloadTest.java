@@ -37,6 +37,7 @@ class OverloadTest implements Observer {
     }
 
     @Test
+    @Tag("slow")
     void slowMembersRecover() {
         startAndSettle();
         for (Host host : sim.hosts()) sim.slow(host, Duration.ofMillis(200));
@@ -79,6 +80,7 @@ class OverloadTest implements Observer {
 
     @ParameterizedTest
     @ValueSource(ints = {5, 100})
+    @Tag("slow")
     void starvedMembersDoNotSuspectEachOther(int factor) {
         startAndSettle();
         SharedProcessor processor = new SharedProcessor(sim);
@@ -90,6 +92,7 @@ class OverloadTest implements Observer {
     }
 
     @Test
+    @Tag("slow")
     void failuresAreDetectedWhileTheOverloadLasts() {
         startAndSettle();
         SharedProcessor processor = new SharedProcessor(sim);

@@ -17,6 +17,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -234,6 +235,7 @@ class TransportTest {
 
     @ParameterizedTest
     @EnumSource(names = {"TCP", "TCP_REJECTED"})
+    @Tag("slow")
     void withoutTcpMessagesArriveOnceAndInOrderThroughLossAndReordering(Scope scope) {
         start();
         network.partition(EVERYWHERE, scope)

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class SmokeIT {
     }
 
     @Test
+    @Tag("smoke")
     void anAgentRegistersAndFindsAService() throws Exception {
         try (AgentProcess agent = new AgentProcess("a")) {
             agent.register("{\"Name\": \"web\", \"Port\": 8080}");

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GuaranteesTest {
@@ -21,6 +22,7 @@ class GuaranteesTest {
     private static final int ZONE_SEEDS = 3;
 
     @Test
+    @Tag("slow")
     void historiesSatisfyEveryInvariant() {
         Long seed = Long.getLong("grapevine.seed");
         List<Outcome> outcomes = new ArrayList<>(seed == null ? Search.check(1, SEEDS) : Search.check(seed, 1));
@@ -36,18 +38,21 @@ class GuaranteesTest {
 
     /** In this seed a minority restarted, forgot a member that was cut off, and folded the runs that it had deleted. */
     @Test
+    @Tag("slow")
     void aRestartedMinorityFoldsNoCounter() {
         assertThat(Outcome.of(1_000_000_041_770L, false).violations()).isEmpty();
     }
 
     /** In this seed a newcomer skipped a batch, and reported it as gone with the age of the one before. */
     @Test
+    @Tag("slow")
     void aSkippedBatchKeepsItsAge() {
         assertThat(Outcome.of(1_000_000_050_310L, false).violations()).isEmpty();
     }
 
     /** In this seed calling initialSync again counted as a success, and so ended the report of its timeout. */
     @Test
+    @Tag("slow")
     void aRetryDoesNotHideAFailingInitialSync() {
         assertThat(Outcome.of(1_000_000_010_303L, false).violations()).isEmpty();
     }
@@ -60,6 +65,7 @@ class GuaranteesTest {
 
     /** This seed awaited a write while a pending large value held back the writer's visible version. */
     @Test
+    @Tag("slow")
     void aWriteCanBeAwaitedBeforeEarlierOnesAreVisible() {
         assertThat(Outcome.of(312368481887L, false).violations()).isEmpty();
     }
@@ -72,29 +78,34 @@ class GuaranteesTest {
 
     /** In this seed a dual-stack member swapped its addresses while it was failed, and the old path stayed "blocked". */
     @Test
+    @Tag("slow")
     void aPathDoesNotOutliveTheMainAddress() {
         assertThat(Outcome.of(431093676498L, false).violations()).isEmpty();
     }
 
     /** In this seed a newcomer without UDP changed its address, and its connections went on naming the old one. */
     @Test
+    @Tag("slow")
     void connectionsDoNotOutliveAnAddress() {
         assertThat(Outcome.of(176, false).violations()).isEmpty();
     }
 
     /** In this seed a member left whose address an earlier one had had, and health went on naming it. */
     @Test
+    @Tag("slow")
     void aPathReportEndsWithItsMember() {
         assertThat(Outcome.of(462_744_637_228L, false).violations()).isEmpty();
     }
 
     /** In this seed a node slept through a rolling deploy, and then required a majority of the old and new members. */
     @Test
+    @Tag("slow")
     void membersThatCameAndWentDuringAPauseBlockNoWait() {
         assertThat(Outcome.of(431_093_673_484L, false).violations()).isEmpty();
     }
 
     @Test
+    @Tag("slow")
     void aSeedAlwaysGivesTheSameHistory() {
         assertThat(history(3)).isEqualTo(history(3));
     }
@@ -151,24 +162,28 @@ class GuaranteesTest {
 
     /** In this seed a member was declared failed as a probe to it began, and its own ack passed for that of a successor. */
     @Test
+    @Tag("slow")
     void aMemberDoesNotReplaceItself() {
         assertThat(Outcome.of(155_842_894_990L, false).violations()).isEmpty();
     }
 
     /** In this seed the only other replica was gone by the end of a wait, whose timeout then named nobody. */
     @Test
+    @Tag("slow")
     void aTimeoutNamesAMemberThatIsGone() {
         assertThat(Outcome.of(493_129_058_248L, false).violations()).isEmpty();
     }
 
     /** In this seed calls had failed until a ring recovered, and health went on saying that it had no quorum. */
     @Test
+    @Tag("slow")
     void aRecoveredRingIsNotReportedAsUnavailable() {
         assertThat(Outcome.of(818_079_798_139L, false).violations()).isEmpty();
     }
 
     /** In this seed runs of a counter were folded into one that a failed member had not seen when it deleted them. */
     @Test
+    @Tag("slow")
     void aFoldDoesNotUndoADelete() {
         assertThat(Outcome.of(818_079_799_088L, false).violations()).isEmpty();
     }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +83,7 @@ class AddressReuseTest {
         "AUTO, false, 0", "AUTO, true, 0", "AUTO, false, 20", "AUTO, true, 20",
         "TCP, false, 0", "TCP, true, 0", "TCP, false, 20", "TCP, true, 20"
     })
+    @Tag("slow")
     void clustersDoNotMerge(TransportMode transport, boolean hasKey, int downSeconds) {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
             cluster.settings(pods("orders", transport, hasKey));

@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 /** The members that forward the most topic messages die in the middle of a burst. */
 class BurstTest {
@@ -45,6 +46,7 @@ class BurstTest {
     }
 
     @GrapevineTest(nodes = NODES, seeds = 4)
+    @Tag("slow")
     void survivorsGetEveryMessageAlsoIfPacketsAreLost(SimulatedCluster cluster) {
         int[] delivered = subscribe(cluster);
         cluster.loss(0.05);

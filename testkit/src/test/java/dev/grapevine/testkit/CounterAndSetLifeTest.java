@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 /** Counters and sets expire, can be deleted, and do not grow with the number of members that have written them. */
 class CounterAndSetLifeTest {
@@ -75,6 +76,7 @@ class CounterAndSetLifeTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void theyDoNotGrowWithTheNumberOfPods(SimulatedCluster cluster) {
         start(cluster);
         replacePods(cluster, 250);

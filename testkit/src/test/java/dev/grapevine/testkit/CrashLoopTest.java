@@ -8,6 +8,7 @@ import dev.grapevine.Service;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -27,6 +28,7 @@ class CrashLoopTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
     void aCrashLoopLeavesNothingBehind(boolean keepsAddress) {
         cluster.settings(i -> Grapevine.builder("pod-" + starts++));
         cluster.seedProvider(self ->

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -11,6 +12,7 @@ class DisseminationTest {
     /** With eight transmissions each, an update misses one of N members with a probability below N e^-8, here 0.4 %. */
     @ParameterizedTest(name = "{0} members")
     @ValueSource(ints = {4, 7, 9, 10})
+    @Tag("slow")
     void gossipAloneReachesAllMembersOfASmallCluster(int members) {
         try (SimulatedCluster cluster = SimulatedCluster.of(members, 1)) {
             cluster.awaitJoined();

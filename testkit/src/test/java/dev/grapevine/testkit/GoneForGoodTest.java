@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -193,6 +194,7 @@ class GoneForGoodTest {
     }
 
     @Test
+    @Tag("slow")
     void aLongLivedPodForgetsThoseThatCameAndWent() {
         cluster.settings(index ->
                 Grapevine.builder("node-" + index).encryptionKey(new byte[32]).reapFailedAfter(Duration.ofDays(1)));

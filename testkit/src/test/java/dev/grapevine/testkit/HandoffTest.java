@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Ring hand-off stays ordered, whatever the application does meanwhile. */
@@ -165,6 +166,7 @@ class HandoffTest {
 
     /** The member's refutation overtakes its join. */
     @Test
+    @Tag("slow")
     void aMemberThatWasCutOffForHoursHasNotRestarted() {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.settings(i -> Grapevine.builder("node-" + i).encryptionKey(new byte[32]));

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 
 /** Three members hold 6 MB and keep writing while others join. Their writes do not wait for that transfer. */
 class JoinLoadTest {
@@ -37,6 +38,7 @@ class JoinLoadTest {
 
     /** A fresh large value then takes turns with the transfers. */
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void underABandwidthLimit(SimulatedCluster cluster) {
         SlowState.limit(cluster);
         writeDuringJoin(cluster, 1_000, 3, 3_000);

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A ring without a quorum that is large enough for the convergecast. No running member is declared failed here. */
@@ -68,6 +69,7 @@ class LargeRingTest {
     }
 
     @Test
+    @Tag("slow")
     void noKeyHasTwoOwnersWhileMembersEnterRestartAndChangeWeightUnderLoss() {
         awaitStable(Duration.ofSeconds(3));
         cluster.loss(0.05);

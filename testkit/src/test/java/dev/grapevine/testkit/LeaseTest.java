@@ -21,6 +21,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -46,6 +47,7 @@ class LeaseTest {
         "5, 1, drop-outbound",
         "15, 5, drop-outbound"
     })
+    @Tag("slow")
     void theMajorityTakesOverFromAnUnreachableOwner(int members, int unreachable, String fault) {
         try (SimulatedCluster cluster = SimulatedCluster.of(members, 1)) {
             cluster.awaitJoined();
@@ -75,6 +77,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
+    @Tag("slow")
     void aLossyOrFlappingOwnerIsNeverASecondOwner(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         int leader = monitor.leader();
@@ -334,6 +337,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 40, seeds = 1)
+    @Tag("slow")
     void aLargeRingHasTwentyFiveVoters(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         long voters = IntStream.range(0, 40)

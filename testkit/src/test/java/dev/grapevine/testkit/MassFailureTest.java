@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,6 +60,7 @@ class MassFailureTest {
     // failure.
     @ParameterizedTest
     @CsvSource({"60, 9", "30, 600"})
+    @Tag("slow")
     void aThirdIsPartitionedAndReturns(int size, int seconds) {
         try (SimulatedCluster cluster = start(size, (observer, member) -> (observer % 3 == 0) == (member % 3 == 0))) {
             Fault partition = cluster.partition(

@@ -58,6 +58,7 @@ class NetworksTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aClusterFormsAndWorks(Network network) {
         try (SimulatedCluster cluster = cluster(TransportMode.AUTO, Profile.LAN)) {
             network.begin.accept(cluster);
@@ -67,6 +68,7 @@ class NetworksTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aRunningClusterWorksRightAfterTheNetworkChanges(Network network) {
         tourAfterChange(network, TransportMode.AUTO, Profile.LAN, Duration.ZERO);
     }

@@ -12,6 +12,7 @@ import dev.grapevine.NodeHealth.Status;
 import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -47,6 +48,7 @@ class NodeHealthTest {
     }
 
     @GrapevineTest(nodes = 8, seeds = 2)
+    @Tag("slow")
     void aBusyClusterIsCurrentAlthoughItsDigestsNeverMatch(SimulatedCluster cluster) {
         cluster.loss(0.02);
         for (int step = 0; step < 600; step++) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 /** When a node may call itself ready: only with the word of a member that is in sync, or at a cold start. */
 class ReadinessTest {
@@ -35,6 +36,7 @@ class ReadinessTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void newcomersDoNotVouchForEachOtherAndReplaceAllOldMembersWithoutLoss(SimulatedCluster cluster) {
         fill(cluster);
         List<CompletableFuture<Integer>> ready = new ArrayList<>();
@@ -49,6 +51,7 @@ class ReadinessTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void newcomersThatLoseTheOldMembersWaitForThemAndNameThem(SimulatedCluster cluster) {
         fill(cluster);
         List<CompletableFuture<Integer>> ready = IntStream.range(0, 4)
@@ -144,6 +147,7 @@ class ReadinessTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 3)
+    @Tag("slow")
     void aNewcomerWaitsForAnotherThatMayHaveBecomeReadyBeforeItWasPartitioned(SimulatedCluster cluster) {
         fill(cluster);
         CompletableFuture<Integer> first = keysWhenReady(cluster.add());

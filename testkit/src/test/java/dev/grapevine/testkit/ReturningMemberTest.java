@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -130,6 +131,7 @@ class ReturningMemberTest {
     }
 
     @Test
+    @Tag("slow")
     void stateThatIsOlderThanTheHistoryIsSetAside() throws IOException {
         stop(3, 4, 5);
         Fault partition = cluster.partition(2);

@@ -11,6 +11,7 @@ import dev.grapevine.sim.Simulation;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Overlapping faults in quick succession, on the scale of a lease, against a ring with more members than voters. For more
@@ -18,11 +19,13 @@ import java.util.random.RandomGenerator;
  */
 class RingInvariantsTest {
     @GrapevineTest(nodes = 5, seeds = 40)
+    @Tag("slow")
     void noKeyHasTwoOwnersAndTokensGrow(SimulatedCluster cluster) {
         search(cluster);
     }
 
     @GrapevineTest(nodes = 30, seeds = 2)
+    @Tag("slow")
     void alsoIfRenewalsAreBatched(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).tags(Map.of("zone", "z" + index % 2)));
         search(cluster);

@@ -7,6 +7,7 @@ import dev.grapevine.RingOptions;
 import java.time.Duration;
 import java.util.LongSummaryStatistics;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -51,6 +52,7 @@ class RingLoadTest {
     }
 
     @Test
+    @Tag("slow")
     void withoutAQuorumTheLoadAtMostDoublesFromTwentyFiveMembersUp() {
         int large = Boolean.getBoolean(NIGHTLY) ? 400 : 120;
         assertThat(measure(large, 0).withRestarts.getAverage())
@@ -58,6 +60,7 @@ class RingLoadTest {
     }
 
     @Test
+    @Tag("slow")
     void withAQuorumTheBusiestMemberSendsAtMostThreeTimesAsMuchInALargerRing() {
         int small = Boolean.getBoolean(NIGHTLY) ? 100 : 30;
         int large = Boolean.getBoolean(NIGHTLY) ? 1000 : 120;

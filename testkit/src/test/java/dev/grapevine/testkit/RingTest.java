@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -127,6 +128,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 8)
+    @Tag("slow")
     void noKeyEverHasTwoOwnersWhileMembersComeAndGo(SimulatedCluster cluster) {
         joinAll(cluster);
         List<String> doubleOwned = new ArrayList<>();
@@ -354,6 +356,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 8)
+    @Tag("slow")
     void withoutAQuorumHandOffsAreOrderedWhileMembersSeeEachOther(SimulatedCluster cluster) {
         openAll(cluster);
         for (int step = 0; step < 12; step++) {

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -97,6 +98,7 @@ class RpcOverloadTest {
         "blocking database, 1000",
         "mixed database, 0"
     })
+    @Tag("slow")
     void goodputHoldsAtTenTimesCapacityAndNothingIsShedAfterwards(String handler, int keys) {
         int[] calls = {0};
         LongSupplier mixedMillis = () -> ++calls[0] % 10 == 0 ? 410 : 10;

@@ -19,6 +19,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -275,6 +276,7 @@ class SelfHealingRingTest {
     /** Faults every few seconds, so that takeovers, evictions and hand-offs race. */
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void racingFaultsNeverGiveAKeyTwoOwners(long seed) {
         start(2 + (int) (seed % 5), seed);
         RandomGenerator random = new SplittableRandom(seed);
@@ -338,6 +340,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"zone,3,1", "zone,3,2", "zone,5,1", "zone,5,2", "host,3,1", "host,3,2"})
+    @Tag("slow")
     void votersMoveBackAfterAFault(String tag, int voters, int second) {
         hasArbiter = index -> false;
         options = RingOptions.exclusive(voters);

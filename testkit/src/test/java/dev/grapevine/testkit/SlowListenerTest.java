@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 
 /** A listener that blocks delays no other, and afterwards gets the latest values or learns what it lost. */
 class SlowListenerTest {
@@ -61,6 +62,7 @@ class SlowListenerTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 3)
+    @Tag("slow")
     void listenersThatFallBehindGetTheLatestValueOfEachKey(SimulatedCluster cluster) {
         var state = cluster.node(0).state();
         Map<String, String> cache = new HashMap<>();

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,7 @@ class StateThroughputTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({"healthy, 150", "1 % loss, 1500", "TCP blocked, 1000"})
+    @Tag("slow")
     void threeWritersReplicateAtTheSpeedOfTheNetwork(String network, int maxMillis) {
         // Under loss, one run takes between four and thirteen retransmission timeouts, by chance.
         List<Duration> times = LongStream.rangeClosed(1, network.contains("loss") ? 9 : 1)
@@ -60,6 +62,7 @@ class StateThroughputTest {
         "1 % loss, 1000, false, 8000",
         "TCP blocked, 1000, false, 2000"
     })
+    @Tag("slow")
     void aNewMemberReceivesOneCopyAtTheSpeedOfTheNetwork(
             String network, int valueBytes, boolean hasCollected, int maxMillis) {
         try (SimulatedCluster cluster = start(3, "healthy")) {

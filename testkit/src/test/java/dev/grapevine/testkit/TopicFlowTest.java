@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -175,6 +176,7 @@ class TopicFlowTest {
 
     @ParameterizedTest(name = "{0} publishers, {1} messages of {2} bytes")
     @CsvSource({"1, 10000, 1024", "6, 2000, 1024", "1, 20, 1048576"})
+    @Tag("slow")
     void aSubscriberThatStallsForLessThanTheCutOffTimeLosesNothing(int count, int messages, int bytes) {
         try (SimulatedCluster cluster = SimulatedCluster.of(bytes > KIB ? 3 : 12, 1)) {
             List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
@@ -198,6 +200,7 @@ class TopicFlowTest {
 
     @ParameterizedTest(name = "on node {0}")
     @ValueSource(ints = {0, 11})
+    @Tag("slow")
     void aSubscriberThatStaysSlowIsCutOffAndLearnsWhatItLost(int node) {
         try (SimulatedCluster cluster = SimulatedCluster.of(12, 1)) {
             List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, SMALL_HEAP));
@@ -253,6 +256,7 @@ class TopicFlowTest {
     }
 
     @GrapevineTest(nodes = 12, seeds = 4)
+    @Tag("slow")
     void aMemberThatPausesOrAParentThatDiesCostsNoMessage(SimulatedCluster cluster) {
         List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, SMALL_HEAP));
         new Publisher(cluster, 0, 10_000, KIB);
@@ -272,6 +276,7 @@ class TopicFlowTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 2)
+    @Tag("slow")
     void aMemberThatStaysSlowIsCutOffAndLearnsWhatItLost(SimulatedCluster cluster) {
         List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, 1 << 30));
         Link far = Link.LAN.latency(new Latency.Uniform(200_000_000, 201_000_000));
@@ -305,6 +310,7 @@ class TopicFlowTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void aMemberThatJoinsDuringAFloodCatchesUpWithIt(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
         Publisher publisher = new Publisher(cluster, 0, 3_000, 64 * KIB);
@@ -372,6 +378,7 @@ class TopicFlowTest {
 
     /** Each member has at most six neighbors, of which one is its parent. */
     @GrapevineTest(nodes = 200, seeds = 1)
+    @Tag("slow")
     void tenPublishersCostOnePayloadPerDeliveryAndNoMemberMoreThanItsFanout(SimulatedCluster cluster) {
         cluster.awaitJoined();
         List<Subscriber> subscribers =

@@ -10,12 +10,14 @@ import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** A copy that waited in a socket has an uncertain age. A member that starts when it expires must still see no hole. */
 class TopicNewcomerTest {
     private static final TopicOptions FIFO = TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO);
 
     @GrapevineTest(nodes = 4, seeds = 3)
+    @Tag("slow")
     void afterAPause(SimulatedCluster cluster) {
         cluster.after(ofSeconds(10), () -> cluster.pause(1));
         cluster.after(ofSeconds(42), () -> cluster.resume(1));
@@ -23,18 +25,21 @@ class TopicNewcomerTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 3)
+    @Tag("slow")
     void afterAShortPartition(SimulatedCluster cluster) {
         cluster.after(ofSeconds(10), () -> cluster.after(ofSeconds(4), cluster.partition(1)::heal));
         assertNewcomersSeeNoHole(cluster);
     }
 
     @GrapevineTest(nodes = 4, seeds = 3)
+    @Tag("slow")
     void afterALongPartition(SimulatedCluster cluster) {
         cluster.after(ofSeconds(10), () -> cluster.after(ofSeconds(20), cluster.partition(1)::heal));
         assertNewcomersSeeNoHole(cluster);
     }
 
     @GrapevineTest(nodes = 4, seeds = 3)
+    @Tag("slow")
     void afterAPauseThatNeighborsWaitFor(SimulatedCluster cluster) {
         cluster.after(ofSeconds(10), () -> cluster.pause(1));
         cluster.after(ofSeconds(19), () -> cluster.resume(1));

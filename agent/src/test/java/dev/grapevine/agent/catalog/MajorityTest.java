@@ -19,6 +19,7 @@ class MajorityTest {
     private record Load(long connected, long partitioned) {}
 
     @Test
+    @Tag("slow")
     void aMinorityLosesTheMajorityAndFindsItAgain() {
         measure(12);
     }

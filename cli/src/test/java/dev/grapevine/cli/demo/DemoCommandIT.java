@@ -7,6 +7,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ class DemoCommandIT {
 
     @ParameterizedTest(name = "{0}, {1} nodes, {2} lost")
     @CsvSource({"push, 6, 0.0", "pull, 6, 0.0", "push-pull, 6, 0.0", "push-pull, 6, 0.2", "push-pull, 1, 0.0"})
+    @Tag("smoke")
     void everyNodeIsInformedAlongATree(String exchange, int nodes, String loss) {
         Result result =
                 demo("--json", "--nodes", "" + nodes, "--exchange", exchange, "--loss", loss, "--interval", "20ms");

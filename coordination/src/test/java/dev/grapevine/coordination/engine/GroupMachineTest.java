@@ -13,6 +13,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GroupMachineTest {
@@ -60,6 +61,7 @@ class GroupMachineTest {
     }
 
     @Test
+    @Tag("slow")
     void aDamagedFrameIsRejectedOrHandled() {
         Register record = new Register(
                 "r/j", 1, 1, "b", Register.encode(new JobRecord("daily", 1, 2, 0, List.of(), List.of())), SECOND);

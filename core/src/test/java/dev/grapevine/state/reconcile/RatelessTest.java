@@ -9,6 +9,7 @@ import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +46,7 @@ class RatelessTest {
         "4096, 1.362, .014, 8",
         "16384, 1.353, .006, 3"
     })
+    @Tag("slow")
     void symbolsPerDifferenceAreThePublishedOnes(int differences, double expected, double deviation, int nightlyRuns) {
         int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
         SplittableRandom random = new SplittableRandom(differences);

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,6 +52,7 @@ class ReconcilerTest {
      */
     @ParameterizedTest(name = "{0} of 10,000 differ")
     @CsvSource({"1, 400", "2, 300", "3, 300", "4, 200", "8, 200", "16, 100", "32, 100", "48, 100", "64, 100", "96, 50"})
+    @Tag("slow")
     void aFewDifferencesTakeAtMost35BytesEach(int differences, int runs) {
         SplittableRandom random = new SplittableRandom(differences);
         IdSets shared = IdSets.differing(10_000, 0, 0, random);
@@ -76,6 +78,7 @@ class ReconcilerTest {
         "40000, 10000, 1000",
         "60000, 15000, 15000"
     })
+    @Tag("slow")
     void manyDifferencesTakeAtMost30BytesEach(int common, int localOnly, int remoteOnly) {
         SplittableRandom random = new SplittableRandom(common + localOnly);
         IdSets sets = IdSets.differing(common, localOnly, remoteOnly, random);

@@ -35,6 +35,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -182,6 +183,7 @@ class GrpcIT {
     }
 
     @Test
+    @Tag("smoke")
     void theFirstCallOfANewNodeWaitsForItsState() throws IOException {
         serve("a");
         eventually(() -> assertThat(client.services().healthy("orders")).hasSize(1));
@@ -232,6 +234,7 @@ class GrpcIT {
     }
 
     @Test
+    @Tag("smoke")
     void mistakesAreNamed() {
         for (String target : List.of("grapevine://orders", "grapevine:///", "grapevine:///orders?tag=v2"))
             assertThatThrownBy(() -> open(to(target))).hasMessageContaining("target must be grapevine:///SERVICE");

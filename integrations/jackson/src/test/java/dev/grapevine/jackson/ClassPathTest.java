@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicNode;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -103,6 +104,7 @@ class ClassPathTest {
     }
 
     @TestFactory
+    @Tag("slow")
     List<DynamicNode> theOtherTestsPassWith() {
         List<Path> quarkus = with(jackson2("quarkus"), jar("quarkus", "module-kotlin"));
         List<Path> oldest = with(jackson2("oldest"), jar("oldest", "module-kotlin"));

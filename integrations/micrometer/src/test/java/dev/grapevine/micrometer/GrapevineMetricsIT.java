@@ -16,12 +16,14 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GrapevineMetricsIT {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     @Test
+    @Tag("smoke")
     void countsMembersPacketsAndChanges() {
         CompletableFuture<Void> left = new CompletableFuture<>();
         Grapevine a = Grapevine.start("a");

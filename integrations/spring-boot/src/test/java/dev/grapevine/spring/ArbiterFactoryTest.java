@@ -8,6 +8,7 @@ import dev.grapevine.seeds.JdbcArbiter;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -57,6 +58,7 @@ class ArbiterFactoryTest {
     }
 
     @Test
+    @Tag("slow")
     void aBeanReplacesTheDefaultAndConflictsWithAProperty() {
         ApplicationContextRunner withBean =
                 pod.withBean(Arbiter.class, () -> JdbcArbiter.of(new JdbcDataSource(), "own"));

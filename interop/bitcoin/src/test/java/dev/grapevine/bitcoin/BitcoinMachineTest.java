@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests complete nodes on a simulated network. */
@@ -90,6 +91,7 @@ class BitcoinMachineTest {
     }
 
     @Test
+    @Tag("slow")
     void blocksTravelAlongALineAndANewNodeCatchesUp() {
         List<Host> line = List.of(node(), node(0), node(1));
         run(1);

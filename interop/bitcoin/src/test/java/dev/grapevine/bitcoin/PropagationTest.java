@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -65,6 +66,7 @@ class PropagationTest {
     }
 
     @Test
+    @Tag("slow")
     void blockAndTransactionReachEveryNodeOnce() {
         SplittableRandom graph = new SplittableRandom(1);
         for (int i = 0; i < NODES; i++) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +34,7 @@ class ClusterTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void thirtyNodesFindEachOtherUnderLossAndNoneIsDeclaredDead(long seed) {
         TestCluster cluster = new TestCluster(seed);
         cluster.loss(0.05);
@@ -45,6 +47,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void aHundredNodesReceiveAnEventOnceAndFast() {
         TestCluster cluster = new TestCluster(8);
         cluster.grow(100);
@@ -341,6 +344,7 @@ class ClusterTest {
 
     @ParameterizedTest(name = "{0} nodes, -Dgrapevine.seed from {1}")
     @CsvSource({"7, 1, 150", "20, 1001, 60"})
+    @Tag("slow")
     void allNodesAreKnownWhenManyJoin(int nodes, long firstSeed, int seeds) {
         int count = Boolean.getBoolean("grapevine.nightly") ? seeds : seeds / 5;
         for (long seed = firstSeed; seed < firstSeed + count; seed++) {

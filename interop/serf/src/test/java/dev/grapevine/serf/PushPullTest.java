@@ -24,6 +24,7 @@ import dev.grapevine.serf.wire.SerfMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -142,6 +143,7 @@ class PushPullTest {
     }
 
     @Test
+    @Tag("slow")
     void theMemberCountIsBounded() {
         Member first = cluster.members.get(0);
         for (int part = 0; part < 2; part++) {

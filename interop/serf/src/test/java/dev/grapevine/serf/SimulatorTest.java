@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -109,18 +110,21 @@ class SimulatorTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void afterManyFaultsAllNodesAreAliveAgain(long seed) {
         Simulation sim = runWithFaults(seed);
         assertThat(secondsUntilAllSee(sim, 20, Duration.ofSeconds(240))).isNotNegative();
     }
 
     @Test
+    @Tag("slow")
     void theSameSeedIsTheSameRun() {
         assertThat(runWithFaults(3).traceHash()).isEqualTo(runWithFaults(3).traceHash());
         assertThat(runWithFaults(3).traceHash()).isNotEqualTo(runWithFaults(4).traceHash());
     }
 
     @Test
+    @Tag("slow")
     void aHundredNodesJoinReceiveAnEventAndDetectACrash() {
         Simulation sim = cluster(100, 9);
         sim.network().link(Link.LAN.loss(0.01));

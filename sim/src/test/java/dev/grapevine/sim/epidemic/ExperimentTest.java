@@ -23,6 +23,7 @@ class ExperimentTest {
 
     @ParameterizedTest
     @EnumSource(Exchange.class)
+    @Tag("slow")
     void anyNumberOfThreadsGivesTheSameHash(Exchange exchange) {
         for (Epidemic epidemic : new Epidemic[] {
             Epidemic.of(1 << 20, exchange, 1),

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NetworkScenariosTest {
     @ParameterizedTest(name = "seed {0}, {1}")
     @CsvSource({"1, ipv4", "5, ipv6", "6, dual", "7, mixed"})
+    @Tag("slow")
     void writesArriveAndNoMemberFails(long seed, String ip) {
         assertThat(violations("networks", seed, Map.of("network.ip", ip))).isEmpty();
     }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ class ScenarioTest {
 
     @ParameterizedTest
     @MethodSource("library")
+    @Tag("slow")
     void everyScenarioOfTheLibraryCanBeReadAndStarted(String name) {
         Scenario scenario = Scenario.read(name, 1, Map.of());
         ScenarioRun run = new ScenarioRun(Scenario.read(name, 1, Map.of("nodes", "100", "ramp-up", "0s")));
@@ -53,6 +55,7 @@ class ScenarioTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("leaseSeeds")
+    @Tag("slow")
     void noKeyHasTwoOwnersUnderRandomFaults(long seed) {
         assertThat(new ScenarioRun(Scenario.read("leases", seed, Map.of()))
                         .run()
@@ -63,6 +66,7 @@ class ScenarioTest {
     /** Regression seeds that once violated an invariant. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {284, 340, 549, 4554, 4599, 4621, 5083, 10889, 98413})
+    @Tag("slow")
     void yearsScenarioPassesOnRegressionSeeds(long seed) {
         assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations())
                 .isEmpty();
@@ -269,6 +273,7 @@ class ScenarioTest {
     }
 
     @Test
+    @Tag("slow")
     void theSameSeedHasTheSameHash() {
         long first = new ScenarioRun(Scenario.read("swarm", 5, Map.of())).run().hash();
         assertThat(new ScenarioRun(Scenario.read("swarm", 5, Map.of())).run().hash())
@@ -314,6 +319,7 @@ class ScenarioTest {
     }
 
     @Test
+    @Tag("slow")
     void anOrdinaryHourLeaksNoMemoryOrTraffic() throws IOException {
         String source = file("""
                 nodes = 5

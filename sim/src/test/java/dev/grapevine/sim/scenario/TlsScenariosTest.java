@@ -17,6 +17,7 @@ class TlsScenariosTest {
 
     /** As many as the seed takes handshakes from at once. More have to retry, which costs it bytes too. */
     @Test
+    @Tag("slow")
     void aMassJoinDoesNotCostTheSeedOneTableForEachJoiner() {
         Map<String, String> tls = Map.of("tls", "true", "nodes", "250", "duration", "5s");
         assertThat(new ScenarioRun(Scenario.read("join-storm", 1, tls)).run().violations())

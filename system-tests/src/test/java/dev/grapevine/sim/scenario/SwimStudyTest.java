@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SwimStudyTest {
     @Test
+    @Tag("slow")
     void realNodesProbeACrashedMemberWithinTwoPeriodsAndSendAPingAndAnAckEach() {
         List<SwimStudy.Comparison> comparisons = SwimStudy.run(10, 200, 5);
         assertThat(comparisons).hasSize(3).allMatch(comparison -> comparison.deviation() <= 4);

@@ -6,6 +6,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.testkit.InMemoryArbiter;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PodLifeTest {
     @ParameterizedTest
     @CsvSource({"1,false", "2,true", "3,false", "6,false"})
+    @Tag("slow")
     void twoMonthsNeedNoOperator(int replicas, boolean hasVolumes) {
         Report report = PodLife.of(replicas)
                 .replicas(replicas)
@@ -24,6 +26,7 @@ class PodLifeTest {
     }
 
     @Test
+    @Tag("slow")
     void withoutAnArbiterTheRingStopsInTheSameWayEachTime() {
         PodLife life = PodLife.of(1).replicas(3).volumes(false).arbiter(false);
         Report report = life.run();
@@ -32,6 +35,7 @@ class PodLifeTest {
     }
 
     @Test
+    @Tag("slow")
     void anArbiterThatThePodsDoNotShareIsFoundOut() {
         Report report = PodLife.of(1)
                 .replicas(3)
@@ -58,11 +62,13 @@ class PodLifeTest {
 
     /** In this seed two members begin a takeover at the same instant. */
     @Test
+    @Tag("slow")
     void aSplitVoteCostsNoTime() {
         assertThat(PodLife.of(5).days(1).run().events().getFirst().recovery()).isLessThan(15);
     }
 
     @Test
+    @Tag("slow")
     void aRunWithVolumesRepeatsExactly() {
         Application writer = node -> node.state().lwwMap("large", Codec.BYTES).put("k", new byte[100_000]);
         PodLife life = PodLife.of(2).replicas(3).volumes(true).days(30).deploy(writer);

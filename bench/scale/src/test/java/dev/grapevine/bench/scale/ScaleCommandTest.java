@@ -32,6 +32,7 @@ class ScaleCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void measuresEveryPhaseWithAFullAndWithAPartialView(@TempDir Path directory) throws IOException {
         String options = " --partial-view-from 24 --duration 10s --partition 20s --json --append --out";
         run("--members 24" + options, directory.toString());

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 /** Each technique on its own. */
 class DynamoTest {
@@ -84,6 +85,7 @@ class DynamoTest {
     }
 
     @GrapevineTest(seeds = 2)
+    @Tag("slow")
     void fallbacksAcceptAWriteAtOnceAndDeliverItAgainIfAllHomesLoseTheirDisks(SimulatedCluster cluster) {
         Store store = new Store(cluster);
         Fault split = cluster.partition(store.index(3), store.index(4));
@@ -132,6 +134,7 @@ class DynamoTest {
     }
 
     @GrapevineTest(seeds = 1)
+    @Tag("slow")
     void aNewNodeGetsItsPartitionsAndNoOthers(SimulatedCluster cluster) {
         Store store = new Store(cluster);
         List<String> keys = IntStream.range(0, 60).mapToObj(i -> "key-" + i).toList();
@@ -161,6 +164,7 @@ class DynamoTest {
     }
 
     @GrapevineTest(seeds = 1)
+    @Tag("slow")
     void aNodeWithAFullDiskDoesNotAcknowledge(SimulatedCluster cluster) {
         Store store = new Store(cluster);
         for (int rank = 0; rank < 3; rank++) store.disk(rank).setFull(true);

@@ -15,6 +15,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ class PemFilesTest {
 
     @ParameterizedTest
     @CsvSource({"rsa, pkcs1", "rsa, pkcs8", "ec, sec1", "ec, pkcs8", "ed25519, pkcs8"})
+    @Tag("slow")
     void serversAndClientsTakeTheSameKeys(String kind, String format) throws KeyStoreException {
         Path chain = VECTORS.resolve(kind + ".pem");
         Path key = VECTORS.resolve(kind + "-" + format + ".key");
@@ -94,6 +96,7 @@ class PemFilesTest {
     }
 
     @Test
+    @Tag("slow")
     void aDamagedFileIsNamedInOneLine() throws IOException {
         Path chain = VECTORS.resolve("ec.pem");
         Path key = VECTORS.resolve("ec-pkcs8.key");

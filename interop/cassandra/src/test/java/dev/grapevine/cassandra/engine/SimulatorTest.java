@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +90,7 @@ class SimulatorTest {
      */
     @ParameterizedTest(name = "{0} members: {1} to {2} s")
     @CsvSource({"3, 17, 25", "10, 15, 30"})
+    @Tag("slow")
     void aDeadMemberIsDetectedInTheTimeThatCassandraTakes(int members, double minSeconds, double maxSeconds) {
         start(members);
         sim.runFor(Duration.ofSeconds(120));
@@ -144,6 +146,7 @@ class SimulatorTest {
 
     /** Nodes log a warning for a response larger than 64 KiB. */
     @Test
+    @Tag("slow")
     void fullSyncsAreRareInALargeRing() {
         values = Map.of(
                 ApplicationState.STATUS_WITH_PORT, "NORMAL,1", ApplicationState.SSTABLE_VERSIONS, "x".repeat(5_000));

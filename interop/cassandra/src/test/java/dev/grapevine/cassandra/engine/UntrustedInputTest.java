@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import net.jpountz.lz4.LZ4Factory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests an observer against unknown, malicious and broken peers. */
@@ -126,6 +127,7 @@ class UntrustedInputTest {
     }
 
     @Test
+    @Tag("slow")
     void endpointStatesUseBoundedMemory() {
         TreeMap<Integer, VersionedValue> noise = new TreeMap<>();
         for (int i = 0; i < 100; i++) noise.put(i, new VersionedValue("x".repeat(60_000), i));

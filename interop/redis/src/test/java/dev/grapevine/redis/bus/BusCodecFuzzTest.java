@@ -4,6 +4,7 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,6 +20,7 @@ class BusCodecFuzzTest {
 
     @MethodSource("seeds")
     @FuzzTest
+    @Tag("slow")
     void streamIsDecodedOrRejected(byte[] input) {
         Framer framer = new Framer();
         framer.feed(ByteBuffer.wrap(input));

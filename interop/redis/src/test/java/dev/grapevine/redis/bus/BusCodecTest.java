@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -43,6 +44,7 @@ class BusCodecTest {
 
     @ParameterizedTest
     @MethodSource("captured")
+    @Tag("slow")
     void aCapturedMessageIsReadAndWrittenToTheByte(String name) throws Exception {
         byte[] bytes = Vectors.bytes(name);
         Message message = decode(name);

@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -223,6 +224,7 @@ class SimulatedClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void aMasterWithoutReplicasGetsOneOfAnother() {
         TestCluster testCluster = new TestCluster(5);
         List<ClusterNode> masters = new ArrayList<>();
@@ -262,6 +264,7 @@ class SimulatedClusterTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void crashesAndPartitionsNeverGiveASlotTwoOwnersInOneEpoch(long seed) {
         TestCluster testCluster = new TestCluster(seed);
         RandomGenerator random = testCluster.sim.random();
@@ -292,6 +295,7 @@ class SimulatedClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void anObserverChangesNothing() {
         TestCluster testCluster = new TestCluster(2);
         testCluster.sim.runFor(TIMEOUT);
@@ -310,6 +314,7 @@ class SimulatedClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void observersDoNotBringBackANodeThatOperatorsRemoved() {
         TestCluster testCluster = new TestCluster(3);
         Host second = testCluster.sim.add(new Node(true, new ArrayList<>()));

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,6 +69,7 @@ class UntrustedInputTest {
 
     /** Sends mutated vectors from unknown peers and from members. */
     @Test
+    @Tag("slow")
     void mutatedMessagesNeverCrashANodeOrCorruptItsConfig() throws Exception {
         List<byte[]> messages = new ArrayList<>();
         try (var files =

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -97,6 +98,7 @@ class MdnsPacketTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void corruptMessagesAreParsedOrRejected(long seed) throws Exception {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
         int rejected = 0;

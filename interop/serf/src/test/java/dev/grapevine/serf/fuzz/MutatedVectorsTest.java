@@ -17,6 +17,7 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -96,6 +97,7 @@ class MutatedVectorsTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void everyTargetHandlesCapturedAndMutatedBytes(long seed) throws IOException {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
         for (Target target : targets()) {

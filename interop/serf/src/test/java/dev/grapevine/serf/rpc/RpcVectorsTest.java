@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -125,6 +126,7 @@ class RpcVectorsTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3, 4})
+    @Tag("slow")
     void mutatedBytesAreDecodedOrRejected(long seed) throws IOException {
         var random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
         List<byte[]> frames = new ArrayList<>();
