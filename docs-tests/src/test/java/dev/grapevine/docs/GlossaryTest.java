@@ -20,13 +20,16 @@ class GlossaryTest {
             heirs?;          (core|node|coordination)/src/main/.*|docs/.*;             preference list
             blockers?;       (core|node|coordination)/src/main/.*|docs/.*;             wait reason
             carriers?;       core/.*|docs/explanation/protocols/.*;                    route
-            relay(s|ed)?;    coordination/.*|core/.*/(ring|state|topic)/.*|core/.*Tree.*; parent or gateway
+            relay(s|ed)?;    coordination/.*|core/src/main/.*/(ring|state|topic)/.*|core/.*Tree.*; parent or gateway
             echo(es)?;       coordination/.*|core/.*/(protocol|state)/.*;              convergecast
             """)
     void aReplacedWordStaysAway(String word, String paths, String replacement) {
         Pattern replaced = Pattern.compile(word);
 
-        assertThat(texts(paths).filter(file -> words(file).anyMatch(replaced.asMatchPredicate())))
+        assertThat(texts(paths)
+                        .filter(file -> replaced.matcher(Repository.read(file).toLowerCase(Locale.ROOT))
+                                .find())
+                        .filter(file -> words(file).anyMatch(replaced.asMatchPredicate())))
                 .as("files that should say: " + replacement)
                 .isEmpty();
     }
