@@ -58,7 +58,7 @@ public record Condition(String name, String statement, Status status, String evi
             add(Status.DOWN, violation);
         }
 
-        private void add(Status status, String clause) {
+        public void add(Status status, String clause) {
             evidence.computeIfAbsent(status, absent -> new LinkedHashSet<>()).add(clause);
         }
 

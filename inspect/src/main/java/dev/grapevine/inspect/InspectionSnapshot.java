@@ -66,6 +66,10 @@ public record InspectionSnapshot(
         }
     }
 
+    public InspectionSnapshot withEvents(List<ClusterEvent> newEvents) {
+        return new InspectionSnapshot(system, source, health, members, views, warnings, newEvents, notes);
+    }
+
     /** Returns what is left of this snapshot when no node responds any more: names and addresses, but no status. */
     public InspectionSnapshot outdated(String reason) {
         List<MemberInfo> unknown = members.stream()

@@ -31,15 +31,7 @@ public final class SnapshotDiff implements SnapshotSource {
         previous = current;
         List<ClusterEvent> combined = new ArrayList<>(current.events());
         combined.addAll(events);
-        return new InspectionSnapshot(
-                current.system(),
-                current.source(),
-                current.health(),
-                current.members(),
-                current.views(),
-                current.warnings(),
-                combined,
-                current.notes());
+        return current.withEvents(combined);
     }
 
     private void compare(InspectionSnapshot previous, InspectionSnapshot current) {

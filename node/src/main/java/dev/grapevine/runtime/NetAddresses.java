@@ -10,7 +10,7 @@ import java.util.Map;
 /**
  * Converts between {@link Address} and the JDK's socket addresses, with a cache. Not thread-safe; one per event loop.
  */
-final class NetAddresses {
+public final class NetAddresses {
     private static final int MAX_CACHED = 16_384;
 
     private final Map<Address, InetSocketAddress> cache = new HashMap<>();
@@ -24,7 +24,7 @@ final class NetAddresses {
         return created;
     }
 
-    static InetSocketAddress socketAddress(Address address) {
+    public static InetSocketAddress socketAddress(Address address) {
         try {
             return new InetSocketAddress(InetAddress.getByAddress(address.ip()), address.port());
         } catch (UnknownHostException e) {
@@ -32,7 +32,7 @@ final class NetAddresses {
         }
     }
 
-    static Address address(InetSocketAddress from) {
+    public static Address address(InetSocketAddress from) {
         return Address.of(from.getAddress().getAddress(), from.getPort());
     }
 }

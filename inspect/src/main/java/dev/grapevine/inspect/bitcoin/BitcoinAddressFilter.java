@@ -2,8 +2,8 @@ package dev.grapevine.inspect.bitcoin;
 
 import dev.grapevine.bitcoin.PeerAddress;
 import dev.grapevine.core.Address;
+import dev.grapevine.runtime.NetAddresses;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,8 @@ final class BitcoinAddressFilter {
     }
 
     private static @Nullable String objection(Address address, Address from) {
-        if (address.isWildcard() || inet(address).isMulticastAddress()) return "not of a single host";
+        if (address.isWildcard()
+                || NetAddresses.socketAddress(address).getAddress().isMulticastAddress()) return "not of a single host";
         // Anyone can advertise any address, such as that of a mail server.
         if (address.port() < FIRST_UNPRIVILEGED_PORT) return "with a port below 1024";
         if (address.isLoopback() && !from.isLoopback()) return "on the loopback interface of another host";
@@ -47,20 +48,12 @@ final class BitcoinAddressFilter {
     static boolean isPublic(Address address) {
         // The JDK does not treat these as local: fc00::/7 (RFC 4193) and 100.64.0.0/10 (RFC 6598).
         if (address.v6() ? address.high() >>> 57 == 0xFC >> 1 : address.low() >>> 22 == 0x6440 >> 6) return false;
-        InetAddress ip = inet(address);
+        InetAddress ip = NetAddresses.socketAddress(address).getAddress();
         return !ip.isLoopbackAddress()
                 && !ip.isSiteLocalAddress()
                 && !ip.isLinkLocalAddress()
                 && !ip.isAnyLocalAddress()
                 && !ip.isMulticastAddress();
-    }
-
-    private static InetAddress inet(Address address) {
-        try {
-            return InetAddress.getByAddress(address.ip());
-        } catch (UnknownHostException e) {
-            throw new IllegalArgumentException(e);
-        }
     }
 
     /** Returns a sentence on the skipped addresses, if there are any. */

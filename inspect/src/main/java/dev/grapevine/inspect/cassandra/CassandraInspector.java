@@ -133,51 +133,25 @@ public final class CassandraInspector implements SnapshotSource, AutoCloseable {
     }
 
     private static ClusterEvent toEvent(CassandraEvent event) {
-        String kind;
-        String message;
-        switch (event) {
-            case CassandraEvent.Discovered seen -> {
-                kind = "joined";
-                message = "the cluster has a new node";
-            }
-            case CassandraEvent.Up up -> {
-                kind = "alive";
-                message = "it is up";
-            }
-            case CassandraEvent.Down down -> {
-                kind = switch (down.cause()) {
-                    case FAILED -> "failed";
-                    case SHUT_DOWN -> CassandraRing.SHUT_DOWN;
-                    case LEFT -> "left";
+        return switch (event) {
+            case CassandraEvent.Discovered seen -> toEvent(event, "joined", "the cluster has a new node");
+            case CassandraEvent.Up up -> toEvent(event, "alive", "it is up");
+            case CassandraEvent.Down down ->
+                switch (down.cause()) {
+                    case FAILED -> toEvent(event, "failed", "it is down");
+                    case SHUT_DOWN -> toEvent(event, CassandraRing.SHUT_DOWN, "it announced that it stops");
+                    case LEFT -> toEvent(event, "left", "it was decommissioned or removed");
                 };
-                message = switch (down.cause()) {
-                    case FAILED -> "it is down";
-                    case SHUT_DOWN -> "it announced that it stops";
-                    case LEFT -> "it was decommissioned or removed";
-                };
-            }
-            case CassandraEvent.Restarted restarted -> {
-                kind = "restarted";
-                message = "it restarted";
-            }
-            case CassandraEvent.Changed(
-                    Address endpoint,
-                    String name,
-                    String before,
-                    String after,
-                    Evidence ignored) -> {
-                kind = "updated";
-                message = name + (before.isEmpty() ? " is " : " was " + before + ", now ") + after;
-            }
-            case CassandraEvent.Removed forgotten -> {
-                kind = "removed";
-                message = "the cluster has removed it";
-            }
-            case CassandraEvent.Reappeared returned -> {
-                kind = "returned";
-                message = "it was removed, but reappeared in gossip without a restart";
-            }
-        }
+            case CassandraEvent.Restarted restarted -> toEvent(event, "restarted", "it restarted");
+            case CassandraEvent.Changed(Address endpoint, String name, String before, String after, Evidence ignored) ->
+                toEvent(event, "updated", name + (before.isEmpty() ? " is " : " was " + before + ", now ") + after);
+            case CassandraEvent.Removed forgotten -> toEvent(event, "removed", "the cluster has removed it");
+            case CassandraEvent.Reappeared returned ->
+                toEvent(event, "returned", "it was removed, but reappeared in gossip without a restart");
+        };
+    }
+
+    private static ClusterEvent toEvent(CassandraEvent event, String kind, String message) {
         Evidence evidence = event.evidence();
         return new ClusterEvent(
                 Instant.ofEpochMilli(evidence.epochMillis()).toString(),

@@ -24,16 +24,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The conditions that requests decide: whether clients can connect, read and write. */
-final class CassandraService {
-    private final List<Endpoint> nodes;
-    private final Map<Address, Result> probes;
-    private final Map<Address, Report> reports;
-
-    CassandraService(List<Endpoint> nodes, Map<Address, Result> probes, Map<Address, Report> reports) {
-        this.nodes =
-                nodes.stream().filter(node -> node.liveness() != Liveness.DOWN).toList();
-        this.probes = probes;
-        this.reports = reports;
+record CassandraService(List<Endpoint> nodes, Map<Address, Result> probes, Map<Address, Report> reports) {
+    CassandraService {
+        nodes = nodes.stream().filter(node -> node.liveness() != Liveness.DOWN).toList();
     }
 
     List<Condition> conditions() {
@@ -104,12 +97,7 @@ final class CassandraService {
         merged.forEach((finding, where) -> {
             String text = "on " + (where.size() > 1 && where.size() == nodes.size() ? "all live nodes" : names(where))
                     + ", " + finding.text();
-            switch (finding.status()) {
-                case HEALTHY -> condition.verified(text);
-                case UNKNOWN -> condition.notObserved(text);
-                case DEGRADED -> condition.degraded(text);
-                case DOWN -> condition.down(text);
-            }
+            condition.add(finding.status(), text);
         });
         return condition;
     }

@@ -1,10 +1,10 @@
 package dev.grapevine.inspect.node;
 
-import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.inspect.HostPort;
 import dev.grapevine.management.Management;
 import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.runtime.NetAddresses;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,7 +54,7 @@ public final class NodeClient implements Management {
             var settings = new ClientTransport.Settings(cluster, keyring, credentials.tls());
             try (ClientTransport transport = ClientTransport.outbound(settings)) {
                 Attempt<R> attempt = transport
-                        .ask(Address.of(address.getAddress().getAddress(), address.getPort()), request, true)
+                        .ask(NetAddresses.address(address), request, true)
                         .join();
                 if (attempt.report() != null) return attempt.report();
                 if (attempt.refusal() != null) throw attempt.refusal();

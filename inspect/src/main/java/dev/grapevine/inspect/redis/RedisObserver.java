@@ -120,15 +120,7 @@ public final class RedisObserver implements SnapshotSource, AutoCloseable {
     public InspectionSnapshot snapshot() throws IOException, InterruptedException {
         InspectionSnapshot servers = inspector.snapshot();
         synchronized (events) {
-            return new InspectionSnapshot(
-                    servers.system(),
-                    servers.source(),
-                    servers.health(),
-                    servers.members(),
-                    servers.views(),
-                    servers.warnings(),
-                    List.copyOf(events),
-                    servers.notes());
+            return servers.withEvents(List.copyOf(events));
         }
     }
 

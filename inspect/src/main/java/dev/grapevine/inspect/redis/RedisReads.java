@@ -7,21 +7,11 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Checks that clients can connect to every master and read from it. */
-final class RedisReads {
+record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builder reads) {
     private static final String COMMAND = "cmdstat_";
     private static final List<String> REFUSALS = List.of("BUSY", "CLUSTERDOWN", "LOADING");
     private static final List<String> DISCONNECTIONS = List.of(
             "evicted_clients", "client_output_buffer_limit_disconnections", "client_query_buffer_limit_disconnections");
-
-    private final RedisTopology cluster;
-    private final RedisTopology earlier;
-    private final Condition.Builder reads;
-
-    RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builder reads) {
-        this.cluster = cluster;
-        this.earlier = earlier;
-        this.reads = reads;
-    }
 
     /** Checks all masters, given the probes of each by its id. */
     void check(Map<String, List<RedisProbe>> probes) {

@@ -5,18 +5,8 @@ import java.util.Collection;
 import java.util.List;
 
 /** Checks that each replica has applied what its master had written by the earlier poll, however busy they are. */
-final class RedisReplication {
+record RedisReplication(RedisTopology cluster, RedisTopology earlier, Condition.Builder replication) {
     private static final int MAX_SILENCE_SECONDS = 10; // the default of min-replicas-max-lag
-
-    private final RedisTopology cluster;
-    private final RedisTopology earlier;
-    private final Condition.Builder replication;
-
-    RedisReplication(RedisTopology cluster, RedisTopology earlier, Condition.Builder replication) {
-        this.cluster = cluster;
-        this.earlier = earlier;
-        this.replication = replication;
-    }
 
     void check(Collection<String> notes) {
         List<RedisNodeLine> replicas =

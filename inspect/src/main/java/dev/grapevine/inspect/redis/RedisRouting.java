@@ -15,17 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Checks that redirections lead clients to their keys. Resharding opens slots and makes views differ all the time, so
  * only what lasts from one poll to the next is a violation.
  */
-final class RedisRouting {
-    private final RedisTopology cluster;
-    private final RedisTopology earlier;
-    private final Condition.Builder routing;
-
-    RedisRouting(RedisTopology cluster, RedisTopology earlier, Condition.Builder routing) {
-        this.cluster = cluster;
-        this.earlier = earlier;
-        this.routing = routing;
-    }
-
+record RedisRouting(RedisTopology cluster, RedisTopology earlier, Condition.Builder routing) {
     void check(Collection<String> warnings, Collection<String> notes) {
         BitSet leftOpen = new BitSet();
         for (RedisNodeLine server : cluster.responding()) {

@@ -8,19 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that every master accepts writes: the inspector's small one, and those of its other clients. */
-final class RedisWrites {
+record RedisWrites(RedisTopology cluster, RedisTopology earlier, Condition.Builder writes) {
     private static final List<String> REFUSALS = List.of("OOM", "MISCONF", "NOREPLICAS");
     private static final long LARGE_REQUEST_BYTES = 4 << 20;
-
-    private final RedisTopology cluster;
-    private final RedisTopology earlier;
-    private final Condition.Builder writes;
-
-    RedisWrites(RedisTopology cluster, RedisTopology earlier, Condition.Builder writes) {
-        this.cluster = cluster;
-        this.earlier = earlier;
-        this.writes = writes;
-    }
 
     /** Checks all masters, given the probes of each by its id. */
     void check(Map<String, List<RedisProbe>> probes) {
