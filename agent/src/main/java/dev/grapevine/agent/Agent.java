@@ -16,12 +16,11 @@ import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Route;
 import dev.grapevine.core.Address;
 import dev.grapevine.runtime.CertificateReloader;
+import dev.grapevine.runtime.NetAddresses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -105,11 +104,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         Address address = Address.parse(text.replaceFirst("^localhost(?=:|$)", "127.0.0.1"), port);
         if (address == null)
             throw new IllegalArgumentException(name + " = " + text + " is not an address like 127.0.0.1:" + port);
-        try {
-            return new InetSocketAddress(InetAddress.getByAddress(address.ip()), address.port());
-        } catch (UnknownHostException e) {
-            throw new UncheckedIOException(e);
-        }
+        return NetAddresses.socketAddress(address);
     }
 
     private void open(

@@ -9,7 +9,6 @@ import com.microsoft.playwright.Page;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
-import dev.grapevine.agent.health.InsecureTrustManager;
 import dev.grapevine.system.Chromium;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -32,6 +31,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -46,7 +46,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -897,8 +899,8 @@ class AgentIT {
 
     private static String subject(Agent agent) throws Exception {
         URI uri = URI.create(agent.httpAddress());
-        try (SSLSocket socket = (SSLSocket)
-                InsecureTrustManager.context().getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
+        try (SSLSocket socket =
+                (SSLSocket) trustingAll().getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
                     .getSubjectX500Principal()
                     .getName();
@@ -1053,5 +1055,11 @@ class AgentIT {
                 .hasMessageStartingWith("key must be 32 bytes in Base64");
         assertThatThrownBy(() -> start("a", Map.of("advertise", "192.0.2.1")))
                 .hasMessageContainingAll("key is not set", "or allow-plaintext");
+    }
+
+    private static SSLContext trustingAll() throws GeneralSecurityException {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, SslContextFactory.TRUST_ALL_CERTS, null);
+        return context;
     }
 }

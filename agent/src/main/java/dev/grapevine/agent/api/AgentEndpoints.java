@@ -1,7 +1,6 @@
 package dev.grapevine.agent.api;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
@@ -19,14 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 
 /** Consul's {@code /v1/agent} and {@code /v1/status}: this host's services and checks, and membership commands. */
-final class AgentEndpoints {
+record AgentEndpoints(Grapevine node) {
     private static final long COMMAND_TIMEOUT_SECONDS = 10;
-
-    private final Grapevine node;
-
-    AgentEndpoints(Catalog catalog) {
-        this.node = catalog.node();
-    }
 
     /** Joins a seed. Rejects an unknown host up front, since the node would retry it indefinitely. */
     Response join(Request request) throws InterruptedException {

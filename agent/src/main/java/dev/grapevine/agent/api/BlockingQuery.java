@@ -2,10 +2,10 @@ package dev.grapevine.agent.api;
 
 import dev.grapevine.NodeHealth;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.health.Fields;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.internal.GoDuration;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
@@ -129,16 +129,7 @@ final class BlockingQuery {
 
     /** Returns the {@link System#nanoTime} at which the parameter {@code wait} ends. As in Consul, 0 is the default. */
     static long deadlineNanos(Request request) {
-        Duration wait = request.query("wait").isEmpty() ? Duration.ZERO : duration(request, "wait");
+        Duration wait = Fields.duration("wait", request.query("wait"));
         return System.nanoTime() + Math.min((wait.isPositive() ? wait : DEFAULT_WAIT).toNanos(), MAX_WAIT.toNanos());
-    }
-
-    static Duration duration(Request request, String name) {
-        String text = request.query(name);
-        try {
-            return Duration.ofNanos(GoDuration.parse(text));
-        } catch (IllegalArgumentException e) {
-            throw new HttpException(400, name + " must be a duration such as 10s or 1m30s: '" + text + "'");
-        }
     }
 }

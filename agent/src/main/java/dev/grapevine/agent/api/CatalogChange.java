@@ -68,7 +68,7 @@ record CatalogChange(
 
     private static Optional<Difference> difference(@Nullable Instance before, @Nullable Instance after) {
         if (after == null) return Optional.of(new Difference("deregistered", "deregistered"));
-        String health = Diagnosis.name(after.health());
+        String health = Consul.status(after.health());
         String reason = after.health() == Health.PASSING ? "" : ", " + Diagnosis.of(after);
         if (before == null) return Optional.of(new Difference("registered", "registered, " + health + reason));
         List<Check> old = before.service().checks();
@@ -77,7 +77,7 @@ record CatalogChange(
                 .or(() -> before.health() == after.health()
                         ? checks(old, now)
                         : Optional.of(
-                                new Difference(health, Diagnosis.name(before.health()) + " to " + health + reason)))
+                                new Difference(health, Consul.status(before.health()) + " to " + health + reason)))
                 .or(() -> definition(before.service(), after.service()));
     }
 
@@ -96,8 +96,8 @@ record CatalogChange(
             Check old = remaining.remove(check.id());
             if (old != null && old.health() == check.health()) continue;
             parts.add("check '" + check.name() + "' "
-                    + (old == null ? "added, " : Diagnosis.name(old.health()) + " to ")
-                    + Diagnosis.name(check.health())
+                    + (old == null ? "added, " : Consul.status(old.health()) + " to ")
+                    + Consul.status(check.health())
                     + (check.health() == Health.PASSING || check.output().isBlank() ? "" : ", " + Diagnosis.of(check)));
         }
         for (Check check : remaining.values()) parts.add("check '" + check.name() + "' removed");

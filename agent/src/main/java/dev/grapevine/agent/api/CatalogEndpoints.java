@@ -8,7 +8,6 @@ import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.catalog.Instance;
-import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.membership.Member;
@@ -110,7 +109,7 @@ final class CatalogEndpoints {
     }
 
     Response nodeChecks(Request request) throws InterruptedException {
-        String name = required(request, "node");
+        String name = request.requirePathParam("node");
         Predicate<Object> filter = Filter.of(request, CheckStatus.class);
         return queryCluster(
                 request,
@@ -122,7 +121,7 @@ final class CatalogEndpoints {
     }
 
     Response checksInState(Request request) throws InterruptedException {
-        String state = required(request, "state");
+        String state = request.requirePathParam("state");
         Predicate<Object> filter = Filter.of(request, CheckStatus.class);
         return queryCluster(
                 request,
@@ -132,11 +131,6 @@ final class CatalogEndpoints {
                         .filter(check -> state.equals("any") || state.equals(check.status()))
                         .filter(filter)
                         .toList());
-    }
-
-    private static String required(Request request, String what) {
-        if (request.pathParam().isEmpty()) throw new HttpException(400, "the " + what + " is missing from the path");
-        return request.pathParam();
     }
 
     /** Runs a query over all members or services, whose result would be incomplete before the initial sync. */
@@ -150,7 +144,7 @@ final class CatalogEndpoints {
 
     private Response queryNode(Request request, Function<Stream<AgentService>, Object> formatServices)
             throws InterruptedException {
-        String name = required(request, "node");
+        String name = request.requirePathParam("node");
         Predicate<Object> filter = Filter.of(request, AgentService.class);
         return queryCluster(
                 request,
@@ -185,7 +179,7 @@ final class CatalogEndpoints {
     /** Runs a query over the instances of the service in the request's path. */
     private Response queryService(Request request, Function<List<Instance>, List<?>> query)
             throws InterruptedException {
-        String service = required(request, "service");
+        String service = request.requirePathParam("service");
         return BlockingQuery.read(catalog, answers, request, Catalog.serviceResource(service), () -> {
             List<Instance> instances = selectInstances(request, service);
             List<?> result = query.apply(instances);

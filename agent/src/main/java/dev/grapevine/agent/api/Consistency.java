@@ -3,6 +3,7 @@ package dev.grapevine.agent.api;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.catalog.Majority;
+import dev.grapevine.agent.health.Fields;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.runtime.ExtensionHost;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Consul's consistency modes: how stale this agent's data may be for a request. */
 final class Consistency {
-
     // Like Consul during an election, a request waits briefly: after a pause or a partition the next probe may confirm
     // the data.
     private static final Duration HOLD_CHECK_INTERVAL = Duration.ofMillis(100);
@@ -32,7 +32,8 @@ final class Consistency {
         this.catalog = catalog;
         isConsistent = request.has("consistent");
         allowsStale = request.has("stale");
-        maxStale = request.query("max_stale").isEmpty() ? null : BlockingQuery.duration(request, "max_stale");
+        maxStale =
+                request.query("max_stale").isEmpty() ? null : Fields.duration("max_stale", request.query("max_stale"));
         if (isConsistent && allowsStale) throw new HttpException(400, "?stale and ?consistent exclude each other");
     }
 

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * Consul's {@code /v1/coordinate}. Each request asks the members for their current Vivaldi coordinates; one that has
  * never answered is omitted.
  */
-final class CoordinateEndpoints {
+record CoordinateEndpoints(Catalog catalog) {
     private static final int MAX_CONCURRENT_LOOKUPS = 100;
 
     record Coord(List<Double> vec, double error, double adjustment, double height) {
@@ -29,12 +29,6 @@ final class CoordinateEndpoints {
     }
 
     private record Entry(String node, String segment, Coord coord) {}
-
-    private final Catalog catalog;
-
-    CoordinateEndpoints(Catalog catalog) {
-        this.catalog = catalog;
-    }
 
     /** Lists the servers of the WAN pool, of which there are none. */
     Response datacenters(Request request) {

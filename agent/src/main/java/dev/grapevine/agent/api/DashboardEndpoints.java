@@ -122,7 +122,7 @@ public final class DashboardEndpoints {
                         host.name(),
                         host.address(),
                         host.member() == null,
-                        Diagnosis.name(host.health()),
+                        Consul.status(host.health()),
                         Diagnosis.of(host),
                         catalog.servicesOf(host).size()))
                 .toList();
@@ -199,7 +199,7 @@ public final class DashboardEndpoints {
                 service.id(),
                 instance.host().name(),
                 instance.address() + ":" + service.port().orElse(0),
-                Diagnosis.name(instance.health()),
+                Consul.status(instance.health()),
                 Diagnosis.of(instance)));
         texts.addAll(service.tags());
         service.metadata().forEach((key, value) -> texts.add(key + "=" + value));
@@ -213,7 +213,7 @@ public final class DashboardEndpoints {
                 service.id(),
                 instance.address(),
                 service.port().orElse(0),
-                Diagnosis.name(instance.health()),
+                Consul.status(instance.health()),
                 Diagnosis.of(instance),
                 service.tags(),
                 new TreeMap<>(service.metadata()),
@@ -232,7 +232,7 @@ public final class DashboardEndpoints {
                 host.name(),
                 host.addresses(),
                 host.member() == null,
-                Diagnosis.name(host.health()),
+                Consul.status(host.health()),
                 new TreeMap<>(host.meta()),
                 Diagnosis.maintenance(host.checks()).orElse(null),
                 checkInfos(host.checks()),
@@ -247,7 +247,7 @@ public final class DashboardEndpoints {
                         check.id(),
                         check.name(),
                         check.type(),
-                        Diagnosis.name(check.health()),
+                        Consul.status(check.health()),
                         check.output(),
                         check.notes()))
                 .toList();

@@ -6,7 +6,6 @@ import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.catalog.Instance;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Says in one line why a host or an instance is not passing. */
@@ -14,10 +13,6 @@ final class Diagnosis {
     private static final int MAX_LINE_LENGTH = 200; // the whole output is in the check
 
     private Diagnosis() {}
-
-    static String name(Health health) {
-        return health.name().toLowerCase(Locale.ROOT);
-    }
 
     /** Returns the reason for the host's health; empty if it is passing. */
     static String of(Host host) {

@@ -77,8 +77,7 @@ final class EventEndpoints {
     }
 
     Response fire(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
-        String name = request.pathParam();
-        if (name.isEmpty()) throw new HttpException(400, "the event's name is missing from the path");
+        String name = request.requirePathParam("event's name");
         String node = regex(request, "node");
         String service = regex(request, "service");
         String tag = regex(request, "tag");

@@ -21,7 +21,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Consul's {@code /v1/catalog/register} and {@code deregister}, for hosts without an agent. */
-final class ExternalEndpoints {
+record ExternalEndpoints(Catalog catalog, ExternalServices external, AgentEndpoints agent) {
     private record Deregistration(
             @Nullable String datacenter,
             @Nullable String node,
@@ -37,16 +37,6 @@ final class ExternalEndpoints {
             String output,
             long ageMillis,
             boolean stale) {}
-
-    private final Catalog catalog;
-    private final ExternalServices external;
-    private final AgentEndpoints agent;
-
-    ExternalEndpoints(Catalog catalog, ExternalServices external, AgentEndpoints agent) {
-        this.catalog = catalog;
-        this.external = external;
-        this.agent = agent;
-    }
 
     /** Lists the stored results with their ages, which Consul's documents have no field for. */
     Response results() {

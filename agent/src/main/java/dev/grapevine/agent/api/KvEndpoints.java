@@ -4,6 +4,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.agent.api.Answers.Rendered;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.health.Fields;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
@@ -49,7 +50,6 @@ final class KvEndpoints {
 
     /** Wakes the watchers of a key and of the directories above it. Local writes do not wait for the listener. */
     private void onChanged(String key) {
-
         catalog.index().markChanged(resource(key));
         catalog.index().markChanged(ALL_KEYS);
         for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1))
@@ -107,7 +107,7 @@ final class KvEndpoints {
     }
 
     private static Duration timeToLive(Request request) {
-        Duration ttl = BlockingQuery.duration(request, "ttl");
+        Duration ttl = Fields.parseDuration("ttl", request.query("ttl"));
         if (!ttl.isPositive()) throw new HttpException(400, "ttl must be positive: '" + request.query("ttl") + "'");
         return ttl;
     }

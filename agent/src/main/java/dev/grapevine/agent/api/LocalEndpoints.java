@@ -8,7 +8,6 @@ import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.api.Consul.ServiceHealth;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.health.LocalServices;
-import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import java.util.ArrayList;
@@ -19,6 +18,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Consul's reads of this host's own services and checks, below {@code /v1/agent}. */
 final class LocalEndpoints {
@@ -83,7 +83,7 @@ final class LocalEndpoints {
     /** Reports the worst health of the selected services as a status code too, for load balancers. */
     private Response health(
             Request request, Predicate<Service> selected, Function<List<ServiceHealth>, Object> toDocument) {
-        if (request.pathParam().isEmpty()) throw new HttpException(400, "the service is missing from the path");
+        request.requirePathParam("service");
         List<ServiceHealth> found =
                 local.all().stream().filter(selected).map(this::healthOf).toList();
         String worst = found.stream()
@@ -103,9 +103,8 @@ final class LocalEndpoints {
         List<Check> ofHost = local.nodeChecks();
         for (Check check : service.checks()) checks.add(CheckStatus.of(host, service, check, 0, 0));
         for (Check check : ofHost) checks.add(CheckStatus.of(host, null, check, 0, 0));
-        boolean inMaintenance = checks.stream()
-                .anyMatch(check -> check.checkId().equals("_node_maintenance")
-                        || check.checkId().startsWith("_service_maintenance:"));
+        boolean inMaintenance =
+                Stream.concat(service.checks().stream(), ofHost.stream()).anyMatch(Diagnosis::isMaintenance);
         String status =
                 inMaintenance ? MAINTENANCE : Consul.status(service.health().worse(Health.of(ofHost)));
         return new ServiceHealth(status, AgentService.of(service), checks);

@@ -17,18 +17,13 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Function;
 
-/** The reports that the CLI prints, for the dashboard. None changes anything. See {@code openapi.json}. */
-public final class ManagementEndpoints {
+/**
+ * The reports that the CLI prints, for the dashboard. None changes anything. See {@code openapi.json}.
+ *
+ * @param isAuthenticated whether clients must present a token, without which only local ones get the application's data
+ */
+public record ManagementEndpoints(Management management, boolean isAuthenticated) {
     private static final int DEFAULT_LIMIT = 100;
-
-    private final Management management;
-    private final boolean isAuthenticated;
-
-    /** @param isAuthenticated whether clients must present a token, without which only local ones get the application's data */
-    public ManagementEndpoints(Management management, boolean isAuthenticated) {
-        this.management = management;
-        this.isAuthenticated = isAuthenticated;
-    }
 
     public List<Route> routes() {
         return List.of(

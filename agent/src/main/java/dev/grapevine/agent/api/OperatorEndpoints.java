@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Consul's {@code /v1/agent/leave}, {@code /v1/agent/reload} and {@code /v1/operator/keyring}. */
-final class OperatorEndpoints {
+record OperatorEndpoints(Catalog catalog, AgentControl control) {
     private record KeyRequest(@Nullable String key) {}
 
     /** The keys of one gossip pool, with the number of members that have each. */
@@ -34,14 +34,6 @@ final class OperatorEndpoints {
             Map<String, Integer> keys,
             Map<String, Integer> primaryKeys,
             int numNodes) {}
-
-    private final Catalog catalog;
-    private final AgentControl control;
-
-    OperatorEndpoints(Catalog catalog, AgentControl control) {
-        this.catalog = catalog;
-        this.control = control;
-    }
 
     /** Responds once the node has left, and only then stops the HTTP server. */
     void leave(Context context) throws IOException {
@@ -135,10 +127,6 @@ final class OperatorEndpoints {
     }
 
     private static Key parse(String key) {
-        try {
-            return new Key(key);
-        } catch (IllegalArgumentException e) {
-            throw new HttpException(400, String.valueOf(e.getMessage()));
-        }
+        return HttpException.orBadRequest(() -> new Key(key));
     }
 }

@@ -14,17 +14,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The part of Consul's {@code /v1/agent} that changes this host's services, checks and maintenance mode. */
-final class RegistrationEndpoints {
+record RegistrationEndpoints(LocalServices local, boolean authenticated) {
     private record CheckUpdate(
             @Nullable String status, @Nullable String output) {}
-
-    private final LocalServices local;
-    private final boolean authenticated;
-
-    RegistrationEndpoints(LocalServices local, boolean authenticated) {
-        this.local = local;
-        this.authenticated = authenticated;
-    }
 
     Response registerService(Request request) throws IOException {
         Registration registration = request.json(Registration.class);

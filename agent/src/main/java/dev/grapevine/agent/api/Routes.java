@@ -20,58 +20,38 @@ import dev.grapevine.runtime.ExtensionHost;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The agent's routing table. */
-public final class Routes {
-    private final Catalog catalog;
-    private final AgentEndpoints agent;
-    private final RegistrationEndpoints registration;
-    private final ExternalEndpoints external;
-    private final OperatorEndpoints operator;
-    private final CatalogEndpoints cluster;
-    private final SelfEndpoints self;
-    private final LocalEndpoints local;
-    private final CoordinateEndpoints coordinates;
-    private final KvEndpoints kv;
-    private final ClusterEvents stream;
-    private final EventEndpoints events;
-    private final MetricsEndpoint metrics;
-    private final GrapevineEndpoints grapevine;
-    private final ManagementEndpoints management;
-
-    /**
-     * Creates the endpoints, which subscribe to the node.
-     *
-     * @param authenticated whether clients must present a token, without which they may not register script checks
-     * @param preferZone the default of the parameter {@code prefer-zone}
-     */
-    public Routes(
-            Catalog catalog,
-            LocalServices services,
-            ExternalServices externalServices,
-            AgentControl control,
-            boolean authenticated,
-            boolean preferZone) {
-        this.catalog = catalog;
-        this.agent = new AgentEndpoints(catalog);
-        this.registration = new RegistrationEndpoints(services, authenticated);
-        this.external = new ExternalEndpoints(catalog, externalServices, agent);
-        this.operator = new OperatorEndpoints(catalog, control);
-        Answers answers = new Answers(catalog.index());
-        this.cluster = new CatalogEndpoints(catalog, answers, preferZone);
-        this.self = new SelfEndpoints(catalog, services, control);
-        this.local = new LocalEndpoints(catalog, services);
-        this.coordinates = new CoordinateEndpoints(catalog);
-        this.kv = new KvEndpoints(catalog, answers);
-        this.stream = new ClusterEvents(catalog);
-        this.events = new EventEndpoints(catalog, stream);
-        this.metrics = new MetricsEndpoint(catalog.node());
-        this.grapevine = new GrapevineEndpoints(catalog);
-        this.management =
-                new ManagementEndpoints(ExtensionHost.of(catalog.node()).management("the dashboard"), authenticated);
-    }
-
-    /** Returns all routes, in the order in which they are matched. */
+/**
+ * The agent's routing table.
+ *
+ * @param authenticated whether clients must present a token, without which they may not register script checks
+ * @param preferZone the default of the parameter {@code prefer-zone}
+ */
+public record Routes(
+        Catalog catalog,
+        LocalServices services,
+        ExternalServices externalServices,
+        AgentControl control,
+        boolean authenticated,
+        boolean preferZone) {
+    /** Creates the endpoints, which subscribe to the node, and returns their routes in the order in which they are matched. */
     public List<Route> table() {
+        AgentEndpoints agent = new AgentEndpoints(catalog.node());
+        RegistrationEndpoints registration = new RegistrationEndpoints(services, authenticated);
+        ExternalEndpoints external = new ExternalEndpoints(catalog, externalServices, agent);
+        OperatorEndpoints operator = new OperatorEndpoints(catalog, control);
+        Answers answers = new Answers(catalog.index());
+        CatalogEndpoints cluster = new CatalogEndpoints(catalog, answers, preferZone);
+        SelfEndpoints self = new SelfEndpoints(catalog, services, control);
+        LocalEndpoints local = new LocalEndpoints(catalog, services);
+        CoordinateEndpoints coordinates = new CoordinateEndpoints(catalog);
+        KvEndpoints kv = new KvEndpoints(catalog, answers);
+        ClusterEvents stream = new ClusterEvents(catalog);
+        EventEndpoints events = new EventEndpoints(catalog, stream);
+        MetricsEndpoint metrics = new MetricsEndpoint(catalog.node());
+        GrapevineEndpoints grapevine = new GrapevineEndpoints(catalog);
+        ManagementEndpoints management =
+                new ManagementEndpoints(ExtensionHost.of(catalog.node()).management("the dashboard"), authenticated);
+
         List<Route> routes = new ArrayList<>(List.of(
                 consul(READ, "/v1/agent/self", self::self),
                 consul(READ, "/v1/agent/members", self::members),

@@ -18,18 +18,12 @@ import org.jspecify.annotations.Nullable;
  * A path into a document, such as {@code Service.Meta["a-b"]} or {@code Checks.Status}. It is resolved against the
  * document's type, so that a misspelt field is an error even if there are no documents. Fields are case-insensitive;
  * the keys of a map are not.
+ *
+ * @param type that of the selected value
  */
-final class Selector {
+record Selector(List<Function<Object, @Nullable Object>> steps, Class<?> type) {
     private static final Pattern PART =
             Pattern.compile("(?:^|\\.)([^.\\[\\]]+)|\\[\\s*(?:\"([^\"]*)\"|`([^`]*)`)\\s*]");
-
-    private final List<Function<Object, @Nullable Object>> steps;
-    private final Class<?> type;
-
-    private Selector(List<Function<Object, @Nullable Object>> steps, Class<?> type) {
-        this.steps = steps;
-        this.type = type;
-    }
 
     /** @throws IllegalArgumentException if {@code document} has no such field */
     static Selector parse(String text, Class<? extends Record> document) {
@@ -86,11 +80,6 @@ final class Selector {
 
     private static Type argument(Type type, int position) {
         return ((ParameterizedType) type).getActualTypeArguments()[position];
-    }
-
-    /** Returns the type of the selected value. */
-    Class<?> type() {
-        return type;
     }
 
     /**

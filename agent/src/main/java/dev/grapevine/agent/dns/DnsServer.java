@@ -1,12 +1,13 @@
 package dev.grapevine.agent.dns;
 
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -97,17 +98,16 @@ public final class DnsServer implements AutoCloseable {
         try (socket) {
             socket.setSoTimeout(IDLE_TIMEOUT_MILLIS);
             DataInputStream in = new DataInputStream(socket.getInputStream());
-            DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+            OutputStream out = socket.getOutputStream();
             while (true) {
                 byte[] query = new byte[in.readUnsignedShort()];
                 in.readFully(query);
                 byte[] response = respond(socket.getInetAddress(), query, true);
                 if (response.length == 0) return;
-                byte[] framed = new byte[2 + response.length];
-                framed[0] = (byte) (response.length >> 8);
-                framed[1] = (byte) response.length;
-                System.arraycopy(response, 0, framed, 2, response.length);
-                out.write(framed);
+                out.write(ByteBuffer.allocate(2 + response.length)
+                        .putShort((short) response.length)
+                        .put(response)
+                        .array());
             }
         } catch (IOException | RuntimeException e) {
             LOG.debug("DNS connection closed: {}", e.toString());

@@ -42,11 +42,16 @@ public final class Fields {
      *
      * @throws HttpException 400 if it is neither
      */
-    static Duration duration(String field, @Nullable Object value) {
+    public static Duration duration(String field, @Nullable Object value) {
         if (value == null || value.equals("")) return Duration.ZERO;
         if (value instanceof Number nanos) return Duration.ofNanos(nanos.longValue());
+        return parseDuration(field, value.toString());
+    }
+
+    /** @throws HttpException 400 if the value is not a duration in Go's syntax */
+    public static Duration parseDuration(String field, String value) {
         try {
-            return Duration.ofNanos(GoDuration.parse(value.toString()));
+            return Duration.ofNanos(GoDuration.parse(value));
         } catch (IllegalArgumentException e) {
             throw new HttpException(400, field + " must be a duration such as 10s or 1m30s: '" + value + "'");
         }

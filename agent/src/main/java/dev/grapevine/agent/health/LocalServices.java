@@ -53,7 +53,8 @@ public final class LocalServices implements AutoCloseable {
         if (store != null) catalog.node().onHealthCheck(store);
         publisher = new ServicePublisher(catalog.node());
         runner = new CheckRunner();
-        inventory = new Inventory(this::persist, publisher, minDeregisterAfter, runner::nowNanos);
+        inventory = new Inventory(
+                store == null ? changes -> {} : store::append, publisher, minDeregisterAfter, runner::nowNanos);
     }
 
     /**
@@ -245,10 +246,6 @@ public final class LocalServices implements AutoCloseable {
                     500,
                     "the change is in effect, but cannot be written to the data directory; see the agent's health");
         }
-    }
-
-    private void persist(List<ServiceStore.Entry> changes) {
-        if (store != null) store.append(changes);
     }
 
     private synchronized void tick() {

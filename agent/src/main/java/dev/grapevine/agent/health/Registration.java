@@ -117,7 +117,7 @@ public record Registration(
      * @throws HttpException 400 if a value is outside its range
      */
     Service toService(Origin origin) {
-        try {
+        return HttpException.orBadRequest(() -> {
             Map<String, Service.Endpoint> tagged = new HashMap<>();
             Fields.withoutNulls(taggedAddresses)
                     .forEach((tag, at) -> tagged.put(
@@ -131,9 +131,7 @@ public record Registration(
                     .metadata(Fields.withoutNulls(meta))
                     .taggedAddresses(tagged);
             return withWeights(service, origin);
-        } catch (IllegalArgumentException e) {
-            throw new HttpException(400, String.valueOf(e.getMessage()));
-        }
+        });
     }
 
     private Service withWeights(Service service, Origin origin) {

@@ -18,18 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes this agent's results of external checks to the replicated state, and removes those that they supersede. */
-final class ResultPublisher {
+record ResultPublisher(Grapevine node, ExternalHosts hosts) {
     private static final Logger LOG = LoggerFactory.getLogger(ResultPublisher.class);
     private static final long REFRESH_MILLIS = 15_000; // an unchanged result is not gossiped more often
     private static final int PERIODS_UNTIL_STALE = 3;
-
-    private final Grapevine node;
-    private final ExternalHosts hosts;
-
-    ResultPublisher(Grapevine node, ExternalHosts hosts) {
-        this.node = node;
-        this.hosts = hosts;
-    }
 
     /** @param period the check's interval plus its timeout */
     void publish(

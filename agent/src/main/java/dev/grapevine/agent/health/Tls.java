@@ -6,6 +6,8 @@ import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
 
 /** The TLS settings of a check: {@code TLSSkipVerify} and {@code TLSServerName}. */
 final class Tls {
@@ -13,10 +15,11 @@ final class Tls {
 
     /** Returns a new context: a shared one would resume sessions, and so skip the verification of the certificate. */
     static SSLContext context(CheckSpec spec) throws IOException {
-        if (Boolean.TRUE.equals(spec.tlsSkipVerify())) return InsecureTrustManager.context();
+        // Jetty's accepts every certificate. Being an extended trust manager, it also turns off host name verification.
+        TrustManager[] trust = Boolean.TRUE.equals(spec.tlsSkipVerify()) ? SslContextFactory.TRUST_ALL_CERTS : null;
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, null, null);
+            context.init(null, trust, null);
             return context;
         } catch (GeneralSecurityException e) {
             throw new IOException("cannot load the trust store: " + e.getMessage(), e);

@@ -69,14 +69,14 @@ public final class Dashboard {
                 .toList();
     }
 
-    private static Response serve(String resource) {
-        String type = switch (resource.substring(resource.lastIndexOf('.') + 1)) {
+    private static Response serve(String name) {
+        String type = switch (name.substring(name.lastIndexOf('.') + 1)) {
             case "html" -> "text/html; charset=utf-8";
             case "css" -> "text/css";
             case "js" -> "text/javascript";
             default -> "application/json";
         };
-        return new Response(200, type, read(resource).getBytes(StandardCharsets.UTF_8), Map.of());
+        return new Response(200, type, resource(name).getBytes(StandardCharsets.UTF_8), Map.of());
     }
 
     /**
@@ -86,7 +86,7 @@ public final class Dashboard {
      */
     public static String standalone(Map<String, ?> responses) {
         String page = Pattern.compile("<link rel=\"stylesheet\" href=\"/(.*)\">|(<script.*) src=\"/(.*)\"></script>")
-                .matcher(read(PAGE))
+                .matcher(resource(PAGE))
                 .replaceAll(tag -> Matcher.quoteReplacement(
                         tag.group(1) != null
                                 ? "<style>" + text(tag.group(1)) + "</style>"
@@ -110,9 +110,10 @@ public final class Dashboard {
         return "<script type=\"importmap\">" + Json.writeString(Map.of("imports", imports)) + "</script>";
     }
 
-    private static String read(String resource) {
-        try (InputStream in = Dashboard.class.getResourceAsStream(resource)) {
-            if (in == null) throw new IllegalStateException("missing resource " + resource);
+    /** Reads a text resource by its absolute name. */
+    public static String resource(String name) {
+        try (InputStream in = Dashboard.class.getResourceAsStream(name)) {
+            if (in == null) throw new IllegalStateException("missing resource " + name);
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -121,6 +122,6 @@ public final class Dashboard {
 
     /** Returns a file for embedding. A data URL cannot resolve relative imports, so they become names in the import map. */
     private static String text(String path) {
-        return read(Objects.requireNonNull(RESOURCES.get("/" + path))).replace(" from './", " from '");
+        return resource(Objects.requireNonNull(RESOURCES.get("/" + path))).replace(" from './", " from '");
     }
 }

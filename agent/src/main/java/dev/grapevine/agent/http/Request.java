@@ -75,6 +75,12 @@ public final class Request {
         return decode(rawPathParam.replace("+", "%2B"));
     }
 
+    /** Like {@link #pathParam}, but an empty one is a bad request whose message calls it {@code what}. */
+    public String requirePathParam(String what) {
+        if (pathParam().isEmpty()) throw new HttpException(400, "the " + what + " is missing from the path");
+        return pathParam();
+    }
+
     /** Returns the first value of a query parameter; empty if it is absent or has no value. */
     public String query(String name) {
         return has(name) ? queries(name).getFirst() : "";
