@@ -2,9 +2,7 @@ package dev.grapevine.cli;
 
 import java.security.SecureRandom;
 import java.util.Base64;
-import java.util.Objects;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -13,20 +11,16 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "keygen",
         description = "Generate an encryption key for a cluster: 32 random bytes in Base64.",
-        mixinStandardHelpOptions = true,
         footer = "  export GRAPEVINE_KEY=$(grapevine keygen)")
 final class KeygenCommand implements Callable<Integer> {
     @Spec
-    private @Nullable CommandSpec spec;
+    private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() {
         byte[] key = new byte[32];
         new SecureRandom().nextBytes(key);
-        Objects.requireNonNull(spec)
-                .commandLine()
-                .getOut()
-                .println(Base64.getEncoder().encodeToString(key));
+        spec.commandLine().getOut().println(Base64.getEncoder().encodeToString(key));
         return ExitCode.OK;
     }
 }

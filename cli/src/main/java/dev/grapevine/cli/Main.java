@@ -55,8 +55,6 @@ import picocli.CommandLine.ParameterException;
 @Command(
         name = "grapevine",
         description = "Gossip for the JVM: run, inspect and simulate clusters.",
-        mixinStandardHelpOptions = true,
-        versionProvider = Main.VersionProvider.class,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             AgentCommand.class,
@@ -110,11 +108,6 @@ public final class Main {
     /** Runs the command line and exits the process with its exit code. */
     public static void main(String[] args) {
         Logging.forCommand();
-        // serf parses its flags as Go does, so picocli only lists it in the help.
-        if (args.length > 0 && args[0].equals(SerfCommand.NAME)) {
-            SerfMain.main(List.of(args).subList(1, args.length).toArray(String[]::new));
-            return;
-        }
         System.exit(run(stdout(), stderr(), args));
     }
 
@@ -137,6 +130,9 @@ public final class Main {
      * @return an {@link ExitCode}
      */
     public static int run(PrintWriter out, PrintWriter err, String... args) {
+        // serf parses its flags as Go does, so picocli only lists it in the help.
+        if (args.length > 0 && args[0].equals(SerfCommand.NAME))
+            return SerfMain.run(out, err, System.getenv(), List.of(args).subList(1, args.length));
         return programFor(args).setOut(out).setErr(err).execute(args);
     }
 
@@ -181,7 +177,7 @@ public final class Main {
 
     /** Applies the shared help settings to a command and its subcommands. */
     private static void configureHelp(CommandLine command) {
-        command.getCommandSpec().versionProvider(new VersionProvider());
+        command.getCommandSpec().versionProvider(new VersionProvider()).mixinStandardHelpOptions(true);
         UsageMessageSpec help = command.getCommandSpec().usageMessage();
         if (help.exitCodeList().isEmpty())
             help.exitCodeList(UsageMessageSpec.keyValuesMap("0:success", "1:failure", "2:usage error"));

@@ -13,7 +13,6 @@ import picocli.CommandLine.Command;
 @Command(
         name = "sim",
         description = "Simulate clusters and epidemics deterministically, in virtual time.",
-        mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             RunCommand.class,

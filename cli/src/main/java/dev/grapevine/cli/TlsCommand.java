@@ -4,6 +4,7 @@ import static dev.grapevine.tls.internal.CertificateAuthority.CA;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.tls.internal.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,9 +15,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,7 +23,6 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "tls",
         description = "Make a CA and certificates for mutual TLS between members.",
-        mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {TlsCommand.Ca.class, TlsCommand.Issue.class},
         footer = {
@@ -35,7 +33,8 @@ import picocli.CommandLine.Parameters;
 final class TlsCommand {
     private record Result(String certificate, String privateKey, String expires) {}
 
-    abstract static class Step implements Callable<Integer> {
+    @Command(modelTransformer = Output.WithoutReport.class)
+    abstract static class Step extends ReportingCommand {
         @Option(
                 names = "--dir",
                 paramLabel = "DIR",
@@ -44,9 +43,6 @@ final class TlsCommand {
 
         @Option(names = "--days", paramLabel = "N", description = "How long it is valid (default: ${DEFAULT-VALUE}).")
         private int days;
-
-        @Mixin
-        private Output output = new Output();
 
         Step(int days) {
             this.days = days;
@@ -82,8 +78,6 @@ final class TlsCommand {
     @Command(
             name = "ca",
             description = "Make a CA: ca.pem for all members, and ca.key for none of them.",
-            mixinStandardHelpOptions = true,
-            modelTransformer = Output.WithoutReport.class,
             footer = "  grapevine tls ca --dir pki")
     static final class Ca extends Step {
         Ca() {
@@ -100,8 +94,6 @@ final class TlsCommand {
     @Command(
             name = "issue",
             description = "Make or renew the certificate of a member or an operator: NAME.pem and NAME.key.",
-            mixinStandardHelpOptions = true,
-            modelTransformer = Output.WithoutReport.class,
             footer = "  grapevine tls issue orders-1 --dir pki --san spiffe://example.org/orders")
     static final class Issue extends Step {
         @Parameters(paramLabel = "NAME", description = "Its common name and first subject alternative name.")

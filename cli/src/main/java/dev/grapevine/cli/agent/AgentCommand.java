@@ -10,6 +10,7 @@ import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Logging;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.runtime.Signals;
 import dev.grapevine.settings.Setting;
 import dev.grapevine.settings.Setting.Type;
@@ -20,7 +21,6 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,7 +38,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "agent",
         description = "Run this host's agent: service discovery and health checks, with Consul's HTTP API and DNS.",
-        mixinStandardHelpOptions = true,
         modelTransformer = AgentCommand.WithNodeOptions.class,
         footer = {
             "  # Standalone, to try it out",
@@ -49,7 +48,7 @@ import picocli.CommandLine.Spec;
             "  curl -X PUT -d '{\"Name\":\"web\",\"Port\":8080}' localhost:8500/v1/agent/service/register",
             "  dig @127.0.0.1 -p 8600 web.service.grapevine SRV"
         })
-public final class AgentCommand implements Callable<Integer> {
+public final class AgentCommand extends ReportingCommand {
     /** Adds an option for each of the node's settings that is a single value, and no secret. */
     static final class WithNodeOptions implements IModelTransformer {
         static final List<Setting<?>> SETTINGS = NodeOptions.ALL.stream()
@@ -59,7 +58,12 @@ public final class AgentCommand implements Callable<Integer> {
                 .toList();
 
         private static final Map<Setting<?>, String> LABELS = Map.of(
-                SettingTable.CLUSTER, "NAME", SettingTable.BIND, "ADDRESS[:PORT]", SettingTable.ADVERTISE, "ADDRESS[:PORT]");
+                SettingTable.CLUSTER,
+                "NAME",
+                SettingTable.BIND,
+                "ADDRESS[:PORT]",
+                SettingTable.ADVERTISE,
+                "ADDRESS[:PORT]");
 
         @Override
         public CommandSpec transform(CommandSpec command) {
@@ -79,7 +83,11 @@ public final class AgentCommand implements Callable<Integer> {
                                     ? new String[] {name, "--data-dir"}
                                     : new String[] {name})
                     .type(setting.type() == Type.FLAG ? Boolean.class : String.class)
-                    .paramLabel(choices.isEmpty() ? LABELS.getOrDefault(setting, setting.type().name()) : choices)
+                    .paramLabel(
+                            choices.isEmpty()
+                                    ? LABELS.getOrDefault(
+                                            setting, setting.type().name())
+                                    : choices)
                     .description(summary
                             + (byDefault.isEmpty() || setting.type() == Type.FLAG
                                     ? ""
@@ -90,9 +98,6 @@ public final class AgentCommand implements Callable<Integer> {
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
-
-    @Mixin
-    private Output output = new Output();
 
     @Option(names = "--name", paramLabel = "NAME", description = "Unique in the cluster (default: the host name).")
     private @Nullable String name;
@@ -147,7 +152,7 @@ public final class AgentCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Map<String, Object> overrides = overrides();
         Supplier<Settings> loader = () -> Settings.of(overrides, configFile, System.getenv());
-        Settings settings = output.validated(loader);
+        Settings settings = output.validated(loader::get);
         if (printConfig) return print(settings);
 
         Consumer<Settings> configureLog = current -> Logging.forAgent(current.logLevel(), current.logFormat());

@@ -50,7 +50,6 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
         name = "demo",
         description = "Start real nodes on loopback, let a rumor spread, and show how.",
-        mixinStandardHelpOptions = true,
         exitCodeList = {
             "0:every live node received the rumor, every killed one was detected",
             "1:a delivery or a detection was missed",
@@ -117,12 +116,6 @@ public final class DemoCommand implements Callable<Integer> {
     private final Map<Integer, Crash> crashes = new TreeMap<>();
     private @Nullable Progress progress;
     private long startNanos;
-
-    /** Records a node if the user asked for it. */
-    private Grapevine.Builder recorded(Grapevine.Builder node) {
-        if (directory == null) return node;
-        return node.record(directory);
-    }
 
     @Override
     public Integer call() throws Exception {
@@ -217,9 +210,10 @@ public final class DemoCommand implements Callable<Integer> {
                 .gossipMode(exchange)
                 .fanout(fanout)
                 .gossipInterval(interval);
+        if (directory != null) builder.record(directory);
         Grapevine node = cluster.environment(loss)
                 .withSettings(DemoCommand::gossipWhenIdle)
-                .start(recorded(builder)::start);
+                .start(builder::start);
         cluster.started(node.address());
         nodes.add(node);
         byName.put(node.name(), index);

@@ -1,9 +1,12 @@
 package dev.grapevine.cli.doctor;
 
+import static dev.grapevine.inspect.node.NodeClient.DEFAULT_PORT;
+
 import dev.grapevine.cli.output.CertificateOptions;
 import dev.grapevine.cli.output.KeyOptions;
-import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.core.Address;
+import dev.grapevine.inspect.HostPort;
 import dev.grapevine.inspect.node.ClientTransport;
 import dev.grapevine.management.IdentityReport;
 import dev.grapevine.transport.engine.TransportSettings;
@@ -14,7 +17,6 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -29,15 +31,13 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "doctor",
         description = "Check the network and the settings between this host, a member and its peers.",
-        mixinStandardHelpOptions = true,
         exitCodeList = {"0:no check found a problem", "1:a check is degraded or failed", "2:usage error"},
         footer = {
             "  grapevine doctor 10.0.0.5",
             "  grapevine doctor orders-0:7946 --cluster orders --key-file /etc/orders.key",
             "  grapevine doctor [fd00::5]:7946 --peers 1000 --json"
         })
-public final class DoctorCommand implements Callable<Integer> {
-    private static final int DEFAULT_PORT = 7946;
+public final class DoctorCommand extends ReportingCommand {
     private static final int RESOLVE_SECONDS = 10;
     private static final int MAX_ADDRESSES = 4; // each silent one takes three seconds
 
@@ -69,14 +69,11 @@ public final class DoctorCommand implements Callable<Integer> {
     @Mixin
     private CertificateOptions certificates = new CertificateOptions();
 
-    @Mixin
-    private Output output = new Output();
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         output.checkRange("--peers", maxPeers, 0, 1_000_000);
         output.checkRange("--port", port, 0, 65_535);
-        InetSocketAddress name = output.unresolvedAddress(target, DEFAULT_PORT);
+        InetSocketAddress name = output.validated(() -> HostPort.parse(target, DEFAULT_PORT));
         if (name.getPort() == 0) throw output.usageError(target + " is not an address like 10.0.0.5:" + DEFAULT_PORT);
         ClientTransport.Settings settings = new ClientTransport.Settings(cluster, keyring(), certificates.load(output));
         DoctorResult result = diagnose(name, settings);

@@ -11,15 +11,7 @@ import java.time.Instant;
 import java.util.Locale;
 
 /** Judges cluster name, key and version. A packet's header is checked for version, cluster and key, in that order. */
-final class IdentityFindings {
-    private final Contact contact;
-    private final ClientTransport.Settings settings;
-
-    IdentityFindings(Contact contact, ClientTransport.Settings settings) {
-        this.contact = contact;
-        this.settings = settings;
-    }
-
+record IdentityFindings(Contact contact, ClientTransport.Settings settings) {
     Finding cluster() {
         String name = "\"" + settings.cluster() + "\"";
         if (contact.wasRejectedFor(Reason.OTHER_CLUSTER))

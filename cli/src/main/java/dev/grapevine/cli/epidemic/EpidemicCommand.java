@@ -14,7 +14,6 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "epidemic",
         description = "Simulate epidemics among 1 to 1e9 nodes and compare them with theory.",
-        mixinStandardHelpOptions = true,
         footer = {
             "  grapevine sim epidemic --nodes 1e6 --runs 100",
             "  grapevine sim epidemic --nodes 1e8 --exchange push --json",

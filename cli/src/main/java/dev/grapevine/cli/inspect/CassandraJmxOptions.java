@@ -56,8 +56,7 @@ final class CassandraJmxOptions {
             if (parts.length < 2)
                 throw output.usageError("--jmx-address '" + mapping
                         + "' must name a node and its JMX address, such as 127.0.0.2=127.0.0.1:7200");
-            InetSocketAddress node = output.address(parts[0], storagePort);
-            byNode.put(Address.of(node.getAddress().getAddress(), node.getPort()), output.address(parts[1], jmxPort));
+            byNode.put(output.nodeAddress(parts[0], storagePort), output.address(parts[1], jmxPort));
         }
         return new CassandraJmx(jmxPort, byNode, access);
     }

@@ -2,15 +2,15 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.bitcoin.Hash;
 import dev.grapevine.bitcoin.Network;
-import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.inspect.bitcoin.BitcoinInspector;
 import dev.grapevine.inspect.bitcoin.Discovery;
+import dev.grapevine.runtime.NetAddresses;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,7 +24,6 @@ import picocli.CommandLine.Parameters;
             "Observe a Bitcoin network: whether its nodes agree on a tip, and how transactions and blocks propagate.",
             "Stays connected to the named nodes, the private ones that they advertise and eight public ones. Relays nothing."
         },
-        mixinStandardHelpOptions = true,
         footer = {
             "  # Announcements as they arrive, until Ctrl-C",
             "  grapevine inspect bitcoin 10.0.0.5",
@@ -37,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "  # For scripts",
             "  grapevine inspect bitcoin 127.0.0.1 --network regtest --once --json"
         })
-public final class InspectBitcoinCommand implements Callable<Integer> {
+public final class InspectBitcoinCommand extends ReportingCommand {
     @Parameters(
             arity = "0..*",
             paramLabel = "HOST[:PORT]",
@@ -66,9 +65,6 @@ public final class InspectBitcoinCommand implements Callable<Integer> {
     @Mixin
     private InspectOptions options = new InspectOptions(BitcoinRenderer::render);
 
-    @Mixin
-    private Output output = new Output();
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (map && noDiscovery) throw output.usageError("--map cannot be combined with --no-discovery");
@@ -77,10 +73,8 @@ public final class InspectBitcoinCommand implements Callable<Integer> {
         List<InetSocketAddress> contacts = new ArrayList<>();
         contacts.add(options.contactAddress(output, nodes.isEmpty() ? "" : nodes.getFirst(), network.port()));
         nodes.stream().skip(1).forEach(node -> contacts.add(output.address(node, network.port())));
-        List<Address> named = contacts.stream()
-                .map(contact -> Address.of(contact.getAddress().getAddress(), contact.getPort()))
-                .distinct()
-                .toList();
+        List<Address> named =
+                contacts.stream().map(NetAddresses::address).distinct().toList();
         Discovery discovery = map ? Discovery.CRAWL : noDiscovery ? Discovery.NONE : Discovery.SAMPLE;
         try (BitcoinInspector inspector =
                 new BitcoinInspector(named, network, discovery, txid == null ? null : Hash.of(txid))) {

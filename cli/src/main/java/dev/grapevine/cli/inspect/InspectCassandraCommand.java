@@ -3,15 +3,15 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.cassandra.Partitioner;
 import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.inspect.cassandra.CassandraAccess;
 import dev.grapevine.inspect.cassandra.CassandraCql;
 import dev.grapevine.inspect.cassandra.CassandraInspector;
+import dev.grapevine.runtime.NetAddresses;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,14 +26,13 @@ import picocli.CommandLine.Parameters;
             "Inspect a running Cassandra cluster without joining it: its nodes, their membership views, and whether they serve clients.",
             "Polls one node per second and is not listed by any. The nodes must be able to connect to this host."
         },
-        mixinStandardHelpOptions = true,
         footer = {
             "  grapevine inspect cassandra 10.0.0.5 --cluster 'Test Cluster'",
             "  grapevine inspect cassandra 10.0.0.5 --cluster prod --jmx --http 127.0.0.1:8501",
             "  grapevine inspect cassandra 10.0.0.5 --cluster prod --cql-user monitor --probe-writes --once",
             "  grapevine inspect cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
         })
-public final class InspectCassandraCommand implements Callable<Integer> {
+public final class InspectCassandraCommand extends ReportingCommand {
     private static final int PORT = 7000;
 
     @Parameters(
@@ -101,14 +100,11 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     @Mixin
     private InspectOptions options = new InspectOptions(SnapshotRenderer::render);
 
-    @Mixin
-    private Output output = new Output();
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Address contact = address(options.contactAddress(output, node, PORT));
-        Address listen = bind == null ? CassandraObserver.localAddressFor(contact) : address(output.address(bind, 0));
-        Address advertised = advertise == null ? listen : address(output.address(advertise, listen.port()));
+        Address contact = NetAddresses.address(options.contactAddress(output, node, PORT));
+        Address listen = bind == null ? CassandraObserver.localAddressFor(contact) : output.nodeAddress(bind, 0);
+        Address advertised = advertise == null ? listen : output.nodeAddress(advertise, listen.port());
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
         CassandraCql cql = new CassandraCql(
                 access(output, "--cql-user", cqlUser, CassandraCql.PASSWORD_VARIABLE, cqlTls),
@@ -148,9 +144,5 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     private Partitioner hashing(String className) {
         for (Partitioner known : Partitioner.values()) if (known.className().equals(className)) return known;
         throw output.usageError("--probe-writes needs Murmur3Partitioner or RandomPartitioner: omit it");
-    }
-
-    private static Address address(InetSocketAddress address) {
-        return Address.of(address.getAddress().getAddress(), address.getPort());
     }
 }

@@ -6,7 +6,6 @@ import picocli.CommandLine.Command;
 @Command(
         name = "inspect",
         description = "Inspect a live Serf, Redis, Cassandra or Bitcoin cluster through its own protocol.",
-        mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "SYSTEM",
         footer = {
             "  grapevine inspect serf 10.0.0.5",

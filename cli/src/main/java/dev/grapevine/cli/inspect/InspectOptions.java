@@ -78,11 +78,8 @@ final class InspectOptions {
     }
 
     private ApiServer listen(Output output) throws IOException {
-        try {
-            return new DashboardServer(System.getenv()).listen(output.address(httpAddress, HTTP_PORT), api.routes());
-        } catch (IllegalArgumentException invalid) {
-            throw output.usageError(invalid.getMessage());
-        }
+        InetSocketAddress http = output.address(httpAddress, HTTP_PORT);
+        return output.validated(() -> new DashboardServer(System.getenv()).listen(http, api.routes()));
     }
 
     private void showIfChanged(Output output, SnapshotSource source, String hint)

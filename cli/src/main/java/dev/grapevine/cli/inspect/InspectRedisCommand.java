@@ -2,6 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.inspect.SnapshotDiff;
 import dev.grapevine.inspect.redis.RedisClient;
@@ -14,7 +15,6 @@ import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,7 +29,6 @@ import picocli.CommandLine.Parameters;
             "Uses client commands that change no data. With --join it also joins the cluster bus as a member"
                     + " without data and shows each step of a failover. On exit it sends CLUSTER FORGET to all nodes."
         },
-        mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
             "  grapevine inspect redis 10.0.0.5",
@@ -42,7 +41,7 @@ import picocli.CommandLine.Parameters;
             "  # With client certificates",
             "  grapevine inspect redis redis-1.example.com --cacert ca.pem --cert client.pem --key client.key"
         })
-public final class InspectRedisCommand implements Callable<Integer> {
+public final class InspectRedisCommand extends ReportingCommand {
     private static final int PORT = 6379;
     private static final String JOIN_NOTICE = """
             --join adds a node to the cluster: a replica of no master, without a client port.
@@ -93,9 +92,6 @@ public final class InspectRedisCommand implements Callable<Integer> {
 
     @Mixin
     private InspectOptions options = new InspectOptions(SnapshotRenderer::render);
-
-    @Mixin
-    private Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -1,6 +1,6 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.inspect.SnapshotDiff;
 import dev.grapevine.inspect.serf.SerfClient;
 import dev.grapevine.inspect.serf.SerfInspector;
@@ -9,7 +9,6 @@ import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -21,7 +20,6 @@ import picocli.CommandLine.Parameters;
         name = "serf",
         description =
                 "Inspect a Serf cluster or a Consul gossip pool without joining it: its members and their membership views.",
-        mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
             "  grapevine inspect serf 10.0.0.5",
@@ -34,7 +32,7 @@ import picocli.CommandLine.Parameters;
             "  # For scripts",
             "  grapevine inspect serf 10.0.0.5 --once --json | jq .views"
         })
-public final class InspectSerfCommand implements Callable<Integer> {
+public final class InspectSerfCommand extends ReportingCommand {
     private static final int PORT = 7946;
 
     @Parameters(
@@ -57,9 +55,6 @@ public final class InspectSerfCommand implements Callable<Integer> {
 
     @Mixin
     private InspectOptions options = new InspectOptions(SnapshotRenderer::render);
-
-    @Mixin
-    private Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {

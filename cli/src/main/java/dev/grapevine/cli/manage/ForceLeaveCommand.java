@@ -1,6 +1,5 @@
 package dev.grapevine.cli.manage;
 
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import java.util.ArrayList;
@@ -12,14 +11,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "force-leave",
         description = "Remove members that are gone for good, so that rings and writes stop waiting for them.",
-        modelTransformer = Output.WithoutReport.class,
         footer = {
             "  grapevine force-leave orders-1 orders-2 --addr 10.0.0.5:7946 --dry-run",
             "  # After making sure that their processes have ended",
             "  grapevine force-leave orders-1 orders-2 --addr 10.0.0.5:7946 --force"
         })
 public final class ForceLeaveCommand extends WriteCommand {
-
     @Parameters(paramLabel = "MEMBER", arity = "1..*", description = "The members' names.")
     private List<String> members = new ArrayList<>();
 

@@ -1,7 +1,6 @@
 package dev.grapevine.cli.manage;
 
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.management.CoordinationReport;
 import dev.grapevine.management.CoordinationReport.JobInfo;
@@ -105,7 +104,6 @@ public final class JobsCommand extends CoordinationCommand {
     @Command(
             name = "trigger",
             description = "Run a job once now, also if it is paused.",
-            modelTransformer = Output.WithoutReport.class,
             footer = "  grapevine jobs trigger invoices --addr 10.0.0.5:7946")
     static final class Trigger extends Control {
         Trigger() {
@@ -116,7 +114,6 @@ public final class JobsCommand extends CoordinationCommand {
     @Command(
             name = "pause",
             description = "Drop a job's occurrences until it is resumed.",
-            modelTransformer = Output.WithoutReport.class,
             footer = "  grapevine jobs pause invoices --addr 10.0.0.5:7946")
     static final class Pause extends Control {
         Pause() {
@@ -127,7 +124,6 @@ public final class JobsCommand extends CoordinationCommand {
     @Command(
             name = "resume",
             description = "End the pause of a job.",
-            modelTransformer = Output.WithoutReport.class,
             footer = "  grapevine jobs resume invoices --addr 10.0.0.5:7946")
     static final class Resume extends Control {
         Resume() {

@@ -20,7 +20,6 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "keyring",
         description = "Rotate the encryption key of all members without downtime.",
-        mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             KeyringCommand.ListKeys.class,
@@ -97,7 +96,6 @@ public final class KeyringCommand {
     @Command(
             name = "install",
             description = "Add a key with which all members can decrypt.",
-            modelTransformer = Output.WithoutReport.class,
             footer = {"  grapevine keyring install new.key"})
     static final class Install extends Step {
         @Override
@@ -109,7 +107,6 @@ public final class KeyringCommand {
     @Command(
             name = "use",
             description = "Encrypt with an installed key.",
-            modelTransformer = Output.WithoutReport.class,
             footer = {"  grapevine keyring use new.key"})
     static final class Use extends Step {
         @Override
@@ -121,7 +118,6 @@ public final class KeyringCommand {
     @Command(
             name = "remove",
             description = "Remove a key that is no longer used.",
-            modelTransformer = Output.WithoutReport.class,
             footer = {"  grapevine keyring remove 3fa85f64 --key-file new.key"})
     static final class Remove extends Step {
         @Override

@@ -1,33 +1,25 @@
 package dev.grapevine.cli.manage;
 
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.management.ManagementRequest;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** A command that sends management requests to one member. */
-@Command(mixinStandardHelpOptions = true)
-abstract class ManagementCommand implements Callable<Integer> {
+abstract class ManagementCommand extends ReportingCommand {
     @Mixin
     TargetNode target = new TargetNode();
 
-    @Mixin
-    Output output = new Output();
-
     @Spec
-    private @Nullable CommandSpec spec;
+    private CommandSpec spec = CommandSpec.create();
 
     final <R extends Record> R ask(ManagementRequest<R> request) {
         // Otherwise "state --addr HOST delete" would silently go to the default address.
-        CommandSpec parent = Objects.requireNonNull(spec).parent();
+        CommandSpec parent = spec.parent();
         if (parent != null
                 && !parent.commandLine().getParseResult().matchedOptions().isEmpty())
             throw output.usageError("put the options after '" + spec.name() + "'");

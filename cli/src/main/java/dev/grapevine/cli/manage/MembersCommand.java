@@ -1,34 +1,24 @@
 package dev.grapevine.cli.manage;
 
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.OverviewReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code grapevine members}. */
 @Command(
         name = "members",
         description = "List the members that a running node knows.",
-        mixinStandardHelpOptions = true,
         footer = {
             "  grapevine members --addr 10.0.0.5:7946",
             "  grapevine members --addr orders-0 --cluster shop --key-file shop.key --json"
         })
-public final class MembersCommand implements Callable<Integer> {
-    @Mixin
-    private TargetNode target = new TargetNode();
-
-    @Mixin
-    private Output output = new Output();
-
+public final class MembersCommand extends ManagementCommand {
     /** The {@code --json} document; {@code nameConflict} is null if there is none. */
     record Document(
             String node,
@@ -50,7 +40,7 @@ public final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        OverviewReport report = target.ask(new ManagementRequest.Overview(""), output);
+        OverviewReport report = ask(new ManagementRequest.Overview(""));
         Page page = page(report).table("Members", List.of("name", "status", "address", "tags", "why"), rows(report));
         int missing = report.memberCount() - report.members().size();
         if (missing > 0) page.text("... and " + missing + " more (response truncated)");

@@ -1,6 +1,5 @@
 package dev.grapevine.cli.manage;
 
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.ManagementRequest.Selection;
@@ -12,7 +11,6 @@ import picocli.CommandLine.Option;
 @Command(
         name = "delete",
         description = "Delete entries on all members.",
-        modelTransformer = Output.WithoutReport.class,
         footer = {"  grapevine state delete config mode", "  grapevine state delete sessions --prefix guest/ --dry-run"
         })
 final class StateDeleteCommand extends WriteCommand {

@@ -1,7 +1,6 @@
 package dev.grapevine.cli.manage;
 
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import picocli.CommandLine.Command;
@@ -11,10 +10,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "quota",
         description = "Set a collection's quota on all live members, until each restarts.",
-        modelTransformer = Output.WithoutReport.class,
         footer = {"  grapevine state quota sessions 64MiB"})
 final class StateQuotaCommand extends WriteCommand {
-
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "A map, set or counter.")
     private String collection = "";
 

@@ -2,7 +2,6 @@ package dev.grapevine.cli.manage;
 
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.PollOptions;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.OverviewReport;
@@ -11,7 +10,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -19,20 +17,13 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "top",
         description = "Show a running node's counters and their rates.",
-        mixinStandardHelpOptions = true,
         footer = {
             "  grapevine top --addr 10.0.0.5:7946",
             "  grapevine top --addr 10.0.0.5:7946 --interval 10s --count 6 --json"
         })
-public final class TopCommand implements Callable<Integer> {
-    @Mixin
-    private TargetNode target = new TargetNode();
-
+public final class TopCommand extends ManagementCommand {
     @Mixin
     private PollOptions polling = new PollOptions(Duration.ofSeconds(1));
-
-    @Mixin
-    private Output output = new Output();
 
     private Map<String, Long> previous = Map.of();
     private long previousNanos;
@@ -47,7 +38,7 @@ public final class TopCommand implements Callable<Integer> {
     }
 
     private void poll() throws IOException {
-        OverviewReport report = target.ask(new ManagementRequest.Overview(node), output);
+        OverviewReport report = ask(new ManagementRequest.Overview(node));
         node = report.node(); // later polls request only this member, not the whole list
         long now = System.nanoTime();
         double seconds = (now - previousNanos) / 1e9;

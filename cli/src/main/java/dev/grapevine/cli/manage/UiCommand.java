@@ -11,10 +11,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -25,13 +23,12 @@ import picocli.CommandLine.Parameters;
             "Serve the dashboard of a cluster, without joining it.",
             "With a key or a certificate the dashboard needs a token: GRAPEVINE_HTTP_TOKEN, or a random one in the URL that is printed."
         },
-        mixinStandardHelpOptions = true,
         modelTransformer = Output.WithoutReport.class,
         footer = {
             "  grapevine ui 10.0.0.5:7946",
             "  grapevine ui orders-0 --cluster shop --key-file gossip.key --http 127.0.0.1:9000"
         })
-public final class UiCommand implements Callable<Integer> {
+public final class UiCommand extends ManagementCommand {
     private static final int HTTP_PORT = 8501;
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
@@ -46,12 +43,6 @@ public final class UiCommand implements Callable<Integer> {
             paramLabel = "ADDRESS:PORT",
             description = "Where to serve it (default: ${DEFAULT-VALUE}).")
     private String httpAddress = "127.0.0.1:" + HTTP_PORT;
-
-    @Mixin
-    private TargetNode target = new TargetNode();
-
-    @Mixin
-    private Output output = new Output();
 
     private final DashboardServer dashboard = new DashboardServer(System.getenv());
 
@@ -70,7 +61,8 @@ public final class UiCommand implements Callable<Integer> {
         NodeClient first = address == null ? target.client() : target.client().at(address);
         RemoteCluster cluster = output.validated(() -> new RemoteCluster(first));
         RemoteClusterApi api = new RemoteClusterApi(cluster);
-        try (ApiServer server = listen(http, token, api)) {
+        try (ApiServer server =
+                output.validated(() -> dashboard.withToken(token).listen(http, api.routes(!token.isEmpty())))) {
             String url = needsOwnToken ? server.address().replace("://", "://ui:" + token + "@") : server.address();
             String member = cluster.member();
             output.print(
@@ -80,14 +72,6 @@ public final class UiCommand implements Callable<Integer> {
                 Thread.sleep(POLL_INTERVAL);
                 api.update();
             }
-        }
-    }
-
-    private ApiServer listen(InetSocketAddress http, String token, RemoteClusterApi api) throws IOException {
-        try {
-            return dashboard.withToken(token).listen(http, api.routes(!token.isEmpty()));
-        } catch (IllegalArgumentException invalid) {
-            throw output.usageError(invalid.getMessage());
         }
     }
 

@@ -2,7 +2,6 @@ package dev.grapevine.cli.manage;
 
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.PollOptions;
 import dev.grapevine.inspect.node.MemberChange;
@@ -12,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -21,19 +19,12 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "watch",
         description = "Print each member that joins, leaves, fails or returns, as a running node sees it.",
-        mixinStandardHelpOptions = true,
         footer = {"  grapevine watch --addr 10.0.0.5:7946", "  grapevine watch --addr 10.0.0.5:7946 --json"})
-public final class WatchCommand implements Callable<Integer> {
+public final class WatchCommand extends ManagementCommand {
     private static final int MAX_REPORTED_CHANGES = 1_000; // most recent changes kept for --report
 
     @Mixin
-    private TargetNode target = new TargetNode();
-
-    @Mixin
     private PollOptions polling = new PollOptions(Duration.ofSeconds(1));
-
-    @Mixin
-    private Output output = new Output();
 
     private final List<MemberChange> changes = new ArrayList<>();
     private @Nullable OverviewReport previous;
@@ -45,7 +36,7 @@ public final class WatchCommand implements Callable<Integer> {
     }
 
     private void poll() throws IOException {
-        OverviewReport report = target.ask(new ManagementRequest.Overview(""), output);
+        OverviewReport report = ask(new ManagementRequest.Overview(""));
         if (previous == null)
             output.printLine(
                     report.node() + " knows " + Numbers.count(report.memberCount(), "member") + "; changes follow");

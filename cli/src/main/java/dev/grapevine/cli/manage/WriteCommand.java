@@ -1,13 +1,16 @@
 package dev.grapevine.cli.manage;
 
+import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.WriteReport;
 import java.io.IOException;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** A command that changes the cluster. It prints the member's plan before it has it carried out. */
+@Command(modelTransformer = Output.WithoutReport.class)
 abstract class WriteCommand extends ManagementCommand {
     @Option(names = "--dry-run", description = "Only show what would be done, and its risks.")
     private boolean dryRun;

@@ -14,10 +14,12 @@ import picocli.CommandLine.Option;
 /** Reads encryption keys from files or the environment, never from arguments, which other processes can see. */
 public final class KeyOptions {
     public static final String VARIABLE = Credentials.KEY_VARIABLE;
-    public static final String HELP =
-            "A file with the cluster's key, or one key per line (default: the variable " + VARIABLE + ").";
 
-    @Option(names = "--key-file", paramLabel = "FILE", description = HELP)
+    @Option(
+            names = "--key-file",
+            paramLabel = "FILE",
+            description =
+                    "A file with the cluster's key, or one key per line (default: the variable " + VARIABLE + ").")
     private List<Path> files = new ArrayList<>();
 
     private final Map<Path, byte[]> pipes = new HashMap<>(); // they can be read only once
@@ -32,11 +34,7 @@ public final class KeyOptions {
 
     /** Returns the keys in the files, else the key in the environment, else none. An invalid key is a usage error. */
     public List<byte[]> load(Output output) throws IOException {
-        try {
-            return read();
-        } catch (IllegalArgumentException e) {
-            throw output.usageError(e.getMessage());
-        }
+        return output.validated(this::read);
     }
 
     /** Like {@link #load}, with an {@link IllegalArgumentException} for an invalid key. */

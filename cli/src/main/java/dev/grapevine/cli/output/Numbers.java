@@ -85,7 +85,6 @@ public final class Numbers {
 
     /** Parses a non-negative duration: {@code 100ms}, {@code 1s} or {@code 1m30s}. */
     public static final class DurationConverter implements ITypeConverter<Duration> {
-
         @Override
         public Duration convert(String text) {
             try {
@@ -120,7 +119,11 @@ public final class Numbers {
 
         @Override
         public Long convert(String text) {
-            return parseWithUnit(text, UNITS, "a size such as 128B, 10KB or 1MB");
+            Matcher parts = NUMBER_WITH_UNIT.matcher(text.toLowerCase(Locale.ROOT));
+            Long unit = parts.matches() ? UNITS.get(parts.group(2)) : null;
+            if (unit == null)
+                throw new TypeConversionException("'" + text + "' is not a size such as 128B, 10KB or 1MB");
+            return Math.round(Double.parseDouble(parts.group(1)) * unit);
         }
     }
 
@@ -152,12 +155,5 @@ public final class Numbers {
                 return new DurationConverter().convert(text).toNanos() / 1e9;
             }
         }
-    }
-
-    private static long parseWithUnit(String text, Map<String, Long> units, String example) {
-        Matcher parts = NUMBER_WITH_UNIT.matcher(text.toLowerCase(Locale.ROOT));
-        Long unit = parts.matches() ? units.get(parts.group(2)) : null;
-        if (unit == null) throw new TypeConversionException("'" + text + "' is not " + example);
-        return Math.round(Double.parseDouble(parts.group(1)) * unit);
     }
 }

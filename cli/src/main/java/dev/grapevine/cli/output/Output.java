@@ -1,7 +1,9 @@
 package dev.grapevine.cli.output;
 
 import dev.grapevine.cli.ExitCode;
+import dev.grapevine.core.Address;
 import dev.grapevine.inspect.HostPort;
+import dev.grapevine.runtime.NetAddresses;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
@@ -11,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Objects;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IModelTransformer;
@@ -28,7 +29,7 @@ public class Output {
             "\u001b\\[(?:[012]|38;5;(?:28|130|196))m"; // the codes that paint() writes; others could hide text
 
     @Spec(Spec.Target.MIXEE)
-    private @Nullable CommandSpec spec;
+    private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--json", description = "Print one JSON document instead of text.")
     private boolean json;
@@ -111,7 +112,7 @@ public class Output {
 
     /** Returns the exception for an invalid command line. */
     public final ParameterException usageError(@Nullable String message) {
-        return new ParameterException(Objects.requireNonNull(spec).commandLine(), String.valueOf(message));
+        return new ParameterException(spec.commandLine(), String.valueOf(message));
     }
 
     /** Parses and resolves {@code host}, {@code host:port} or {@code [v6]:port}. */
@@ -119,9 +120,9 @@ public class Output {
         return validated(() -> HostPort.resolve(text, defaultPort));
     }
 
-    /** Like {@link #address}, without resolving the host. */
-    public InetSocketAddress unresolvedAddress(String text, int defaultPort) {
-        return validated(() -> HostPort.parse(text, defaultPort));
+    /** Like {@link #address}, as the address of a node. */
+    public Address nodeAddress(String text, int defaultPort) {
+        return NetAddresses.address(address(text, defaultPort));
     }
 
     /** Throws a usage error if the value is outside the inclusive range. */
@@ -135,8 +136,13 @@ public class Output {
         return value == Math.rint(value) ? String.valueOf((long) value) : String.valueOf(value);
     }
 
+    /** A step that throws an {@link IllegalArgumentException} for an invalid argument of the user. */
+    public interface Step<T, E extends Exception> {
+        T get() throws E;
+    }
+
     /** Calls {@code action}, turning an {@link IllegalArgumentException} into a usage error. */
-    public <T> T validated(Supplier<T> action) {
+    public <T, E extends Exception> T validated(Step<T, E> action) throws E {
         try {
             return action.get();
         } catch (IllegalArgumentException e) {
@@ -151,7 +157,7 @@ public class Output {
 
     /** Prints a line on stderr. */
     public void printError(String line) {
-        Objects.requireNonNull(spec).commandLine().getErr().println(sanitize(line));
+        spec.commandLine().getErr().println(sanitize(line));
     }
 
     /** Returns whether a person can be asked: stdin and stderr are terminals. */
@@ -162,7 +168,7 @@ public class Output {
     /** Clears the screen if stdout is a terminal. */
     public void clear() {
         if (json || !Screen.isTerminal(1)) return;
-        Objects.requireNonNull(spec).commandLine().getOut().print("\u001b[H\u001b[J");
+        spec.commandLine().getOut().print("\u001b[H\u001b[J");
     }
 
     /** Returns a progress bar, which is visible only if stderr is a terminal. */
@@ -191,7 +197,7 @@ public class Output {
 
     /** Prints the result as JSON, or the page as text. */
     public void print(Object result, Page page) {
-        PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
+        PrintWriter out = spec.commandLine().getOut();
         if (json) out.println(toJson(result));
         else out.print(colored(page.text()));
         out.flush();
@@ -214,7 +220,7 @@ public class Output {
 
     private synchronized Screen screen() {
         if (screen == null) {
-            PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
+            PrintWriter out = spec.commandLine().getOut();
             PrintWriter err = spec.commandLine().getErr();
             screen = new Screen(json ? err : out, err, Screen.isTerminal(2));
         }

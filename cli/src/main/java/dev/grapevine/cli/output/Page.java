@@ -1,11 +1,8 @@
 package dev.grapevine.cli.output;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import dev.grapevine.agent.http.Dashboard;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -359,12 +356,7 @@ public final class Page {
 
     /** Reads a text resource, by absolute name or relative to this package. */
     public static String resource(String name) {
-        try (InputStream in = Page.class.getResourceAsStream(name)) {
-            if (in == null) throw new IllegalStateException("missing resource " + name);
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Dashboard.resource(name.startsWith("/") ? name : "/dev/grapevine/cli/output/" + name);
     }
 
     static String escapeHtml(String text) {

@@ -17,11 +17,10 @@ final class ClusterPage {
     private static final int MAX_RUMORS = 10;
     private static final int MAX_DELIVERIES = 60;
 
-    private final Page page;
+    /** A delivery for {@code cluster.js}: the node, from whom, the time and the hops. */
+    private record Arrival(int n, @Nullable Integer f, double t, int h) {}
 
-    private ClusterPage(Page page) {
-        this.page = page;
-    }
+    private ClusterPage() {}
 
     static Page of(ClusterReplay replay, ClusterResult result) {
         Page page = new Page("Cluster " + result.cluster() + " at " + Numbers.format(result.seconds()) + " s of "
@@ -34,11 +33,10 @@ final class ClusterPage {
                         : "clocks are aligned to within " + Numbers.format(uncertainty) + " ms."));
         for (ClusterResult.NodeRow node : result.nodes())
             if (!node.problem().isEmpty()) page.text(node.name() + " " + node.problem());
-        ClusterPage renderer = new ClusterPage(page);
-        renderer.addMatrix(result);
+        addMatrix(page, result);
         result.rumors().stream()
                 .limit(MAX_RUMORS)
-                .forEach(rumor -> renderer.addRumor(rumor, result.nodes().size()));
+                .forEach(rumor -> addRumor(page, rumor, result.nodes().size()));
         if (result.rumors().size() > MAX_RUMORS)
             page.plain("... and " + (result.rumors().size() - MAX_RUMORS) + " more rumors; use --json to see all");
         page.script("cluster", "The cluster over time", data(replay, result));
@@ -51,7 +49,7 @@ final class ClusterPage {
                 });
     }
 
-    private void addMatrix(ClusterResult result) {
+    private static void addMatrix(Page page, ClusterResult result) {
         int columnCount = Math.min(MAX_COLUMNS, result.members().size());
         int width = result.nodes().stream()
                 .mapToInt(node -> node.name().length())
@@ -89,7 +87,7 @@ final class ClusterPage {
         };
     }
 
-    private void addRumor(ClusterResult.RumorRow rumor, int nodes) {
+    private static void addRumor(Page page, ClusterResult.RumorRow rumor, int nodes) {
         List<ClusterResult.DeliveryRow> deliveries = rumor.deliveries();
         double startSeconds = deliveries.getFirst().seconds();
         page.plain("\n" + Output.bold("Rumor " + rumor.key() + " of " + rumor.origin()) + ", " + rumor.payloadBytes()
@@ -111,14 +109,13 @@ final class ClusterPage {
 
     /** Returns the data for {@code cluster.js}. Keys are short because a page can hold many entries. */
     private static Map<String, Object> data(ClusterReplay replay, ClusterResult result) {
-        List<String> members = new ArrayList<>();
         Map<String, Integer> columns = new LinkedHashMap<>();
-        for (ClusterReplay.Node node : replay.nodes()) columnIndex(node.name(), columns, members);
+        for (ClusterReplay.Node node : replay.nodes()) columnIndex(node.name(), columns);
         List<List<Object>> changes = new ArrayList<>();
         for (ClusterReplay.Change change : replay.changes())
             changes.add(List.of(
                     change.observer(),
-                    columnIndex(change.member(), columns, members),
+                    columnIndex(change.member(), columns),
                     statusCode(change.status()),
                     NodeReplayer.seconds(change.atNanos()),
                     change.reason()));
@@ -126,7 +123,7 @@ final class ClusterPage {
                 "at", result.seconds(),
                 "end", NodeReplayer.seconds(replay.endNanos()),
                 "nodes", result.nodes(),
-                "members", members,
+                "members", columns.keySet(),
                 "changes", changes,
                 "rumors", rumors(replay));
     }
@@ -134,25 +131,20 @@ final class ClusterPage {
     private static List<Map<String, Object>> rumors(ClusterReplay replay) {
         List<Map<String, Object>> rumors = new ArrayList<>();
         for (ClusterReplay.RumorTrace trace : replay.rumorTraces()) {
-            List<Map<String, Object>> deliveries = new ArrayList<>();
-            for (ClusterReplay.Delivery delivery : trace.deliveries()) {
-                Map<String, Object> fields = new LinkedHashMap<>();
-                fields.put("n", delivery.node());
-                fields.put("f", delivery.from());
-                fields.put("t", NodeReplayer.seconds(delivery.atNanos()));
-                fields.put("h", delivery.hops());
-                deliveries.add(fields);
-            }
+            List<Arrival> deliveries = trace.deliveries().stream()
+                    .map(delivery -> new Arrival(
+                            delivery.node(),
+                            delivery.from(),
+                            NodeReplayer.seconds(delivery.atNanos()),
+                            delivery.hops()))
+                    .toList();
             rumors.add(Map.of("key", trace.key(), "origin", trace.origin(), "deliveries", deliveries));
         }
         return rumors;
     }
 
-    private static int columnIndex(String member, Map<String, Integer> columns, List<String> members) {
-        return columns.computeIfAbsent(member, name -> {
-            members.add(member);
-            return members.size() - 1;
-        });
+    private static int columnIndex(String member, Map<String, Integer> columns) {
+        return columns.computeIfAbsent(member, name -> columns.size());
     }
 
     private static int statusCode(@Nullable Status status) {

@@ -1,7 +1,6 @@
 package dev.grapevine.cli.replay;
 
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
 import dev.grapevine.sim.replay.ClusterReplay;
 import dev.grapevine.sim.replay.Replay;
 import java.io.IOException;
@@ -117,13 +116,9 @@ record ClusterResult(
         List<String> statuses = new ArrayList<>();
         for (String column : columns) {
             Member member = view.get(column);
-            statuses.add(member == null ? "none" : label(member.status()));
+            statuses.add(member == null ? "none" : member.status().name().toLowerCase(Locale.ROOT));
         }
         return statuses;
-    }
-
-    static String label(Status status) {
-        return status.name().toLowerCase(Locale.ROOT);
     }
 
     private static List<RumorRow> rumors(ClusterReplay replay, long atNanos) {

@@ -3,7 +3,7 @@ package dev.grapevine.cli.replay;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
 import dev.grapevine.recording.RecordingException;
@@ -12,7 +12,6 @@ import dev.grapevine.sim.replay.Recording;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,7 +25,6 @@ import picocli.CommandLine.Parameters;
             "Replay a node's recorded inputs and compare every effect byte for byte.",
             "Record with 'grapevine demo --record DIR', or with record(DIR) in a program."
         },
-        mixinStandardHelpOptions = true,
         exitCodeList = {
             "0:every effect matched (and the --break event occurred)",
             "1:an effect differs, the recording is incomplete, or the event never occurred",
@@ -42,7 +40,7 @@ import picocli.CommandLine.Parameters;
             "  # The whole cluster after half a second",
             "  grapevine replay rec --until 500ms"
         })
-public final class ReplayCommand implements Callable<Integer> {
+public final class ReplayCommand extends ReportingCommand {
     @Parameters(
             paramLabel = "RECORDING",
             description = "One node's recording, or a directory with the recordings of all nodes.")
@@ -66,9 +64,6 @@ public final class ReplayCommand implements Callable<Integer> {
 
     @Mixin
     private KeyOptions keys = new KeyOptions();
-
-    @Mixin
-    private Output output = new Output();
 
     @Override
     public Integer call() throws IOException {

@@ -1,8 +1,8 @@
 package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.cli.sweep.Point;
 import dev.grapevine.cli.sweep.ResultTable;
 import dev.grapevine.cli.sweep.Sweep;
@@ -13,11 +13,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code grapevine advise}: recommends a profile for a cluster from a precomputed sweep. */
@@ -27,10 +25,9 @@ import picocli.CommandLine.Option;
             "Recommend a profile for a cluster and show its cost.",
             "The answer is looked up in precomputed simulations."
         },
-        mixinStandardHelpOptions = true,
         exitCodeList = {"0:a profile fits", "1:no profile fits the budget, or no data", "2:usage error"},
         footer = {"  grapevine advise --nodes 2000 --loss 1% --pauses 1s --budget 2KB/s"})
-public final class AdviseCommand implements Callable<Integer> {
+public final class AdviseCommand extends ReportingCommand {
     private static final String TABLE = "profiles";
     private static final double UNCOVERED = 1e9;
 
@@ -52,9 +49,6 @@ public final class AdviseCommand implements Callable<Integer> {
             converter = Numbers.RateConverter.class,
             description = "Bandwidth per node, such as 2KB/s, excluding application messages.")
     private @Nullable Integer budget;
-
-    @Mixin
-    private Output output = new Output();
 
     /** One profile's results. The detection time is null if some node missed a crash during the one-minute run. */
     record ProfileResult(

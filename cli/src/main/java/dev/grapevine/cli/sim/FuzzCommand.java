@@ -2,9 +2,9 @@ package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.Progress;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.cli.sweep.Engine;
 import dev.grapevine.cli.sweep.ParallelSeedSearch;
 import dev.grapevine.sim.scenario.ScenarioException;
@@ -13,7 +13,6 @@ import dev.grapevine.sim.scenario.Violation;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -26,9 +25,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "fuzz",
         description = "Search for a seed that violates an invariant, shrink the run, and print how to reproduce it.",
-        mixinStandardHelpOptions = true,
         footer = {"  grapevine sim fuzz swarm --seeds 1000", ScenarioOptions.LIST})
-public final class FuzzCommand implements Callable<Integer> {
+public final class FuzzCommand extends ReportingCommand {
     @Mixin
     private ScenarioOptions options = new ScenarioOptions();
 
@@ -40,9 +38,6 @@ public final class FuzzCommand implements Callable<Integer> {
 
     @Mixin
     private EngineOptions engineOptions = new EngineOptions();
-
-    @Mixin
-    private Output output = new Output();
 
     /** The {@code --json} document. The last three components are null if no violation was found. */
     record Result(

@@ -28,7 +28,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = PodLifeCommand.NAME,
         description = "Run a year of a service on Kubernetes, and check that it never needs an operator.",
-        mixinStandardHelpOptions = true,
         footer = {
             "  grapevine sim pod-life --seed 7 --report year.html",
             "  grapevine sim pod-life --replicas 3 --no-arbiter",

@@ -22,7 +22,6 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "run",
         description = "Run a scenario in virtual time and report its metrics.",
-        mixinStandardHelpOptions = true,
         footer = {
             "  grapevine sim run crash-ten --seed 7",
             "  grapevine sim run swarm --set network.loss=0.2 --json",

@@ -2,8 +2,8 @@ package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
+import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.cli.sweep.Engine;
 import dev.grapevine.cli.sweep.Point;
 import dev.grapevine.cli.sweep.ResultTable;
@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.DoubleAdder;
 import org.jspecify.annotations.Nullable;
@@ -29,14 +28,13 @@ import picocli.CommandLine.Parameters;
             "Run a scenario with every combination of some settings, and find the best ones.",
             "Stop it with Ctrl-C; run the same command to resume."
         },
-        mixinStandardHelpOptions = true,
         footer = {
             "  # Trade-offs of the lan profile's probe interval and suspicion timeout",
             "  grapevine sim sweep lan --report lan.html",
             "  # Your own sweep; see docs/how-to/sweeps.md",
             "  grapevine sim sweep my.conf"
         })
-public final class SweepCommand implements Callable<Integer> {
+public final class SweepCommand extends ReportingCommand {
     private static final String SUFFIX = ".csv";
 
     @Parameters(
@@ -58,9 +56,6 @@ public final class SweepCommand implements Callable<Integer> {
 
     @Mixin
     private EngineOptions engineOptions = new EngineOptions();
-
-    @Mixin
-    private Output output = new Output();
 
     /** The {@code --json} document. */
     record Result(
@@ -114,7 +109,8 @@ public final class SweepCommand implements Callable<Integer> {
             sweep.validate();
             return true;
         });
-        ResultTable results = open(sweep, file);
+        output.checkFile("--table", file);
+        ResultTable results = output.validated(() -> new ResultTable(sweep, file));
         List<Long> missing = results.missing();
         long startNanos = System.nanoTime();
         try (InterruptHandler interrupts = new InterruptHandler()) {
@@ -151,15 +147,6 @@ public final class SweepCommand implements Callable<Integer> {
                             .map(point -> PointResult.of(point, page.frontier().contains(point)))
                             .toList());
             return output.show(result, page.page(result), remaining == 0);
-        }
-    }
-
-    private ResultTable open(Sweep sweep, Path file) throws IOException {
-        output.checkFile("--table", file);
-        try {
-            return new ResultTable(sweep, file);
-        } catch (IllegalArgumentException e) {
-            throw output.usageError(e.getMessage());
         }
     }
 }

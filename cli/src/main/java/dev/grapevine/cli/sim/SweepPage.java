@@ -52,13 +52,9 @@ final class SweepPage {
         return frontier;
     }
 
-    private static Optional<Point> defaults(List<Point> points) {
-        return points.stream().filter(Point::isDefault).findFirst();
-    }
-
     /** Returns a recommendation, or null if there is nothing to compare yet. */
     private @Nullable String advice(List<Point> points) {
-        Point baseline = defaults(points).orElse(null);
+        Point baseline = points.stream().filter(Point::isDefault).findFirst().orElse(null);
         if (baseline == null || points.size() < 2 || sweep.metrics().size() < 2) return null;
         Point best = Point.fastest(points, baseline.mean(1) * (1 + NOISE_MARGIN), baseline)
                 .orElse(baseline);

@@ -7,9 +7,7 @@ import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioException;
 import dev.grapevine.sim.scenario.ScenarioRun;
 import dev.grapevine.sim.scenario.Transcript;
-import java.util.Objects;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,7 +21,6 @@ import picocli.CommandLine.Spec;
         name = "trace",
         description =
                 "Print a transcript of a run: the time in seconds, the node, and the messages it sent or received.",
-        mixinStandardHelpOptions = true,
         footer = {"  grapevine sim trace swarm --seed 7 --until 3s --node 2", ScenarioOptions.LIST})
 public final class TraceCommand implements Callable<Integer> {
     private static final long SLICE_NANOS = 100_000_000L;
@@ -45,11 +42,11 @@ public final class TraceCommand implements Callable<Integer> {
     private int node = -1;
 
     @Spec
-    private @Nullable CommandSpec spec;
+    private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() {
-        CommandLine command = Objects.requireNonNull(spec).commandLine();
+        CommandLine command = spec.commandLine();
         if (!(untilSeconds > 0)) throw new ParameterException(command, "--until must be positive");
         Scenario scenario;
         try {

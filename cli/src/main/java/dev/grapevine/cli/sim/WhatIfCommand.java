@@ -35,7 +35,6 @@ import picocli.CommandLine.Parameters;
             "Simulate a recorded cluster's history with more nodes or different settings.",
             "Record with 'grapevine demo --record DIR', or with record(DIR) in a program."
         },
-        mixinStandardHelpOptions = true,
         footer = {
             "  grapevine demo --kill 1 --record rec",
             "  grapevine sim what-if rec --nodes x10 --set probe.interval=2s"
@@ -113,7 +112,7 @@ public final class WhatIfCommand implements Callable<Integer> {
                 Run.Result result = results[i];
                 if (result == null) continue;
                 List<@Nullable Double> values = new ArrayList<>();
-                for (String value : result.values()) values.add(parseOrNull(value));
+                for (String value : result.values()) values.add(value.isEmpty() ? null : Double.valueOf(value));
                 variants.add(Variant.of(names[i], values, result.failure()));
             }
             Result comparison = new Result(recorded.nodes(), simulatedNodes, seed, variants, recorded.scenario(factor));
@@ -134,10 +133,6 @@ public final class WhatIfCommand implements Callable<Integer> {
             // Reported as a usage error below.
         }
         throw output.usageError("--nodes must be a node count or a factor such as x10: " + nodes);
-    }
-
-    private static @Nullable Double parseOrNull(String value) {
-        return value.isEmpty() ? null : Double.valueOf(value);
     }
 
     private static Page page(Result result, Map<String, String> changes) {

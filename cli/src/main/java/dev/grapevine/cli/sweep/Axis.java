@@ -127,7 +127,7 @@ record Axis(String key, int count, IntFunction<String> valueAt) {
         return leaf && simple ? unquoted : value.render(ConfigRenderOptions.concise());
     }
 
-    static SweepException invalid(ConfigValue value, String message) {
-        return new SweepException(value.origin().description() + ": " + message);
+    static IllegalArgumentException invalid(ConfigValue value, String message) {
+        return new IllegalArgumentException(value.origin().description() + ": " + message);
     }
 }

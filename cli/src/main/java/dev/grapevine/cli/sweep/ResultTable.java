@@ -75,8 +75,9 @@ public final class ResultTable {
         return intact;
     }
 
-    private SweepException mismatch() {
-        return new SweepException(file + " is not a result table of this sweep: delete it or choose another file");
+    private IllegalArgumentException mismatch() {
+        return new IllegalArgumentException(
+                file + " is not a result table of this sweep: delete it or choose another file");
     }
 
     private List<String> key(List<String> fields) {
@@ -104,7 +105,7 @@ public final class ResultTable {
     public void fill(Engine engine, BooleanSupplier cancelled, Consumer<Double> onRunFinished) throws IOException {
         try (FileChannel channel = FileChannel.open(file, CREATE, READ, WRITE);
                 FileLock lock = channel.tryLock()) {
-            if (lock == null) throw new SweepException(file + " is locked by another process");
+            if (lock == null) throw new IllegalArgumentException(file + " is locked by another process");
             // Another process may have added rows. Read through this channel: closing a second one would release the
             // lock.
             String text = new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8);

@@ -85,7 +85,8 @@ public record Run(String source, String scenarioText, Map<String, String> settin
                 if (value instanceof Map<?, ?> parts) parts.keySet().forEach(part -> names.add(name + "." + part));
                 else names.add(name);
             });
-            throw new SweepException("unknown metric " + metric + ": expected one of " + String.join(", ", names));
+            throw new IllegalArgumentException(
+                    "unknown metric " + metric + ": expected one of " + String.join(", ", names));
         }
     }
 

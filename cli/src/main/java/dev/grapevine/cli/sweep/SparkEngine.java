@@ -6,6 +6,7 @@ import java.io.Serializable;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
@@ -21,7 +22,7 @@ import scala.runtime.BoxedUnit;
  * newer, and receive Grapevine's jars from the driver.
  */
 public final class SparkEngine implements Engine {
-    private static final int CANCEL_POLL_MILLIS = 200;
+    private static final long CANCEL_POLL_NANOS = 200_000_000;
 
     private final JavaSparkContext context;
 
@@ -73,7 +74,7 @@ public final class SparkEngine implements Engine {
         SparkContext spark = context.sc();
         AtomicBoolean finished = new AtomicBoolean();
         Thread.ofPlatform().daemon().name("spark-cancel").start(() -> {
-            while (!finished.get() && !cancelled.getAsBoolean()) sleep();
+            while (!finished.get() && !cancelled.getAsBoolean()) LockSupport.parkNanos(CANCEL_POLL_NANOS);
             if (!finished.get()) spark.cancelAllJobs();
         });
         Task task = (taskContext, partition) -> partition.next().call(taskContext::isInterrupted);
@@ -90,14 +91,6 @@ public final class SparkEngine implements Engine {
             if (!cancelled.getAsBoolean()) throw e;
         } finally {
             finished.set(true);
-        }
-    }
-
-    private static void sleep() {
-        try {
-            Thread.sleep(CANCEL_POLL_MILLIS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -7,10 +7,9 @@ import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
+import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.sim.scenario.Scenario;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.zip.CRC32;
 
@@ -132,20 +132,16 @@ public final class Sweep {
             String text = LIBRARY.contains(source) ? resource(source + ".conf") : Files.readString(Path.of(source));
             return new Sweep(source, ConfigFactory.parseString(text, options).resolve());
         } catch (IOException e) {
-            throw new SweepException(source + ": no such file; built-in sweeps: " + String.join(", ", LIBRARY));
+            throw new IllegalArgumentException(
+                    source + ": no such file; built-in sweeps: " + String.join(", ", LIBRARY));
         } catch (ConfigException e) {
-            throw new SweepException(
+            throw new IllegalArgumentException(
                     String.valueOf(e.getMessage()).lines().findFirst().orElse(source));
         }
     }
 
     static String resource(String name) {
-        try (InputStream in = Sweep.class.getResourceAsStream(name)) {
-            if (in == null) throw new IllegalStateException(name + " is missing from the class path");
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Dashboard.resource("/dev/grapevine/cli/sweep/" + name);
     }
 
     /** Returns whether a user can tune this key, as opposed to a condition such as packet loss or load. */
@@ -153,12 +149,8 @@ public final class Sweep {
         return key.equals("profile") || key.matches("(settings|rumors|state)\\..*");
     }
 
-    private interface LeafVisitor {
-        void visit(String key, ConfigValue value);
-    }
-
     /** Visits the leaf keys below a section, in file order. */
-    private static void forEachLeaf(String path, ConfigObject section, LeafVisitor visitor) {
+    private static void forEachLeaf(String path, ConfigObject section, BiConsumer<String, ConfigValue> visitor) {
         section.entrySet().stream()
                 .sorted(Comparator.comparing((Map.Entry<String, ConfigValue> entry) ->
                                 entry.getValue().origin().lineNumber())
@@ -167,7 +159,7 @@ public final class Sweep {
                     String key = path + entry.getKey();
                     if (entry.getValue() instanceof ConfigObject inner && !Axis.isRange(inner))
                         forEachLeaf(key + ".", inner, visitor);
-                    else visitor.visit(key, entry.getValue());
+                    else visitor.accept(key, entry.getValue());
                 });
     }
 
@@ -232,12 +224,12 @@ public final class Sweep {
         long samples = Math.min(size, MAX_SAMPLES);
         double sum = 0;
         int validSamples = 0;
-        SweepException lastError = null;
+        IllegalArgumentException lastError = null;
         for (long i = 0; i < samples; i++) {
             try {
                 sum += withRun(i * size / samples, Run::estimatedSeconds);
                 validSamples++;
-            } catch (SweepException e) {
+            } catch (IllegalArgumentException e) {
                 lastError = e;
             }
         }
@@ -261,7 +253,7 @@ public final class Sweep {
         } catch (IllegalArgumentException e) {
             Map<String, String> point = point(index);
             // The scenario reports overrides as --set options, but here they come from the sweep file.
-            throw new SweepException(source + ": "
+            throw new IllegalArgumentException(source + ": "
                     + String.valueOf(e.getMessage()).replaceFirst("^--set [^ ]+:\\d+: ", "")
                     + (point.isEmpty() ? "" : " (with " + Point.describe(point) + ")"));
         }
