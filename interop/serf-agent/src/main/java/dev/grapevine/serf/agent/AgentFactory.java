@@ -1,6 +1,7 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.runtime.NetAddresses;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfSettings;
 import dev.grapevine.serf.node.KeyringFile;
@@ -10,7 +11,6 @@ import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.types.Timings;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.nio.file.FileSystemException;
@@ -25,18 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a running agent from a configuration. Error messages follow Serf's. */
-final class AgentFactory {
+record AgentFactory(AgentConfig config, Ui ui, AgentLog log) {
     private static final long SECOND = 1_000_000_000L;
-
-    private final AgentConfig config;
-    private final Ui ui;
-    private final AgentLog log;
-
-    AgentFactory(AgentConfig config, Ui ui, AgentLog log) {
-        this.config = config;
-        this.ui = ui;
-        this.log = log;
-    }
 
     /** Validates the configuration before anything starts. */
     ValidatedSettings validate() throws UserError {
@@ -68,8 +58,7 @@ final class AgentFactory {
             if (text.indexOf(':') < 0 || text.startsWith("[") && text.endsWith("]"))
                 withPort = text + ":" + SerfNodeBuilder.DEFAULT_PORT;
             String[] parts = HostPort.split(withPort);
-            InetSocketAddress resolved = HostPort.resolve(parts[0], parts[1]);
-            return Address.of(resolved.getAddress().getAddress(), resolved.getPort());
+            return NetAddresses.address(HostPort.resolve(parts[0], parts[1]));
         } catch (IllegalArgumentException e) {
             throw new UserError(errorPrefix + e.getMessage());
         }
@@ -115,22 +104,21 @@ final class AgentFactory {
         return new SerfAgent(node, log, tags, tagsFile, handlers, scripts);
     }
 
-    private static String setupError(String reason) {
-        return "Failed to setup the Serf agent: " + reason;
+    private static UserError setupError(String reason) {
+        return new UserError("Failed to setup the Serf agent: " + reason);
     }
 
     private void checkKeyring(Path file) throws UserError {
-        if (config.has("encrypt_key"))
-            throw new UserError(setupError("Encryption key not allowed while using a keyring"));
+        if (config.has("encrypt_key")) throw setupError("Encryption key not allowed while using a keyring");
         if (!Files.exists(file))
-            throw new UserError(setupError("Failed to read keyring file: " + file + ": no such file or directory"));
+            throw setupError("Failed to read keyring file: " + file + ": no such file or directory");
         try {
             int keys = new KeyringFile(file).read().size();
             log.info("agent: Restored keyring with " + keys + " keys from " + file);
         } catch (IOException e) {
             boolean unreadable = e instanceof FileSystemException || Files.isDirectory(file);
             String reason = unreadable ? "Failed to read keyring file: " + JsonFiles.describe(e, file) : e.getMessage();
-            throw new UserError(setupError(String.valueOf(reason)));
+            throw setupError(String.valueOf(reason));
         }
     }
 
@@ -141,7 +129,7 @@ final class AgentFactory {
     }
 
     private Map<String, String> loadTags(Path file, Map<String, String> configured) throws UserError {
-        if (!configured.isEmpty()) throw new UserError(setupError("Tags config not allowed while using tag files"));
+        if (!configured.isEmpty()) throw setupError("Tags config not allowed while using tag files");
         if (!Files.exists(file)) return configured;
         Map<String, String> tags = new LinkedHashMap<>();
         try {
@@ -154,9 +142,9 @@ final class AgentFactory {
                     tags.put((String) tag.getKey(), value);
                 }
         } catch (IOException e) {
-            throw new UserError(setupError("Failed to read tags file: " + JsonFiles.describe(e, file)));
+            throw setupError("Failed to read tags file: " + JsonFiles.describe(e, file));
         } catch (UserError e) {
-            throw new UserError(setupError("Failed to decode tags file: " + e.reason()));
+            throw setupError("Failed to decode tags file: " + e.reason());
         }
         log.info("agent: Restored " + tags.size() + " tag(s) from " + file);
         return tags;

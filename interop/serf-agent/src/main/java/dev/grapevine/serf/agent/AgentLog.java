@@ -24,7 +24,7 @@ final class AgentLog {
     private final InstantSource clock;
     private final Ui ui;
     private final ArrayDeque<Line> recent = new ArrayDeque<>();
-    private final List<Line> gated = new ArrayList<>();
+    private final List<String> gated = new ArrayList<>();
     private final CopyOnWriteArrayList<BiConsumer<LogLevel, String>> monitors = new CopyOnWriteArrayList<>();
     private LogLevel level;
     private boolean open;
@@ -60,7 +60,7 @@ final class AgentLog {
         recent.addLast(new Line(lineLevel, line));
         if (lineLevel.compareTo(level) >= 0) {
             if (open) ui.info(line);
-            else gated.add(new Line(lineLevel, line));
+            else gated.add(line);
         }
         for (BiConsumer<LogLevel, String> monitor : monitors) monitor.accept(lineLevel, line);
     }
@@ -68,7 +68,7 @@ final class AgentLog {
     /** Prints the lines held back during startup and enables console output. */
     synchronized void openGate() {
         open = true;
-        for (Line line : gated) ui.info(line.text());
+        gated.forEach(ui::info);
         gated.clear();
     }
 

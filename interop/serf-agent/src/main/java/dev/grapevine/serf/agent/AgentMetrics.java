@@ -1,9 +1,9 @@
 package dev.grapevine.serf.agent;
 
+import dev.grapevine.runtime.HostName;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfStats;
 import dev.grapevine.serf.node.SerfNode;
-import dev.grapevine.serf.node.SerfNodeBuilder;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -30,21 +30,12 @@ final class AgentMetrics implements AutoCloseable {
             "packets_rejected", "memberlist.udp.rejected");
 
     private final List<StatsSink> sinks;
-    private final String host;
+    private final String host = HostName.find().orElse("unknown");
     private final Map<String, Long> last = new LinkedHashMap<>();
 
     /** Creates a reporter that owns {@code sinks}. */
     AgentMetrics(List<StatsSink> sinks) {
         this.sinks = List.copyOf(sinks);
-        this.host = hostName();
-    }
-
-    private static String hostName() {
-        try {
-            return SerfNodeBuilder.hostName();
-        } catch (IllegalStateException e) {
-            return "unknown";
-        }
     }
 
     /** Starts reporting to the configured servers; returns null if there are none. */

@@ -228,7 +228,7 @@ record ClientCommand(String name, String synopsis, String help) {
             StringBuilder text = new StringBuilder();
             client.call(new RpcRequest.Stats(), RpcBody.Stats.class)
                     .sections()
-                    .forEach((name, section) -> sections.put(name, GoJson.sorted(section)));
+                    .forEach((name, section) -> sections.put(name, new TreeMap<>(section)));
             sections.forEach((name, section) -> {
                 text.append(name).append(":\n");
                 section.forEach((key, value) -> text.append("\t" + key + " = " + value + "\n"));

@@ -2,6 +2,7 @@ package dev.grapevine.serf.agent;
 
 import java.util.HexFormat;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,7 +23,7 @@ final class GoJson {
         this.indented = indented;
     }
 
-    /** Returns indented JSON. A {@link Map} keeps its order, so use {@link #sorted} where Go would sort. */
+    /** Returns indented JSON. A {@link Map} keeps its order, so use a {@link TreeMap} where Go would sort. */
     static String of(@Nullable Object value) {
         GoJson json = new GoJson(true);
         json.value(value, 0);
@@ -36,9 +37,11 @@ final class GoJson {
         return json.out.toString();
     }
 
-    /** Returns a copy sorted by key, the order in which Go prints a map. */
-    static <V> Map<String, V> sorted(Map<String, V> map) {
-        return new TreeMap<>(map);
+    /** Returns an object with these fields in this order: {@code name, value, name, value …}. */
+    static Map<String, @Nullable Object> object(@Nullable Object... namedValues) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        for (int i = 0; i < namedValues.length; i += 2) fields.put((String) namedValues[i], namedValues[i + 1]);
+        return fields;
     }
 
     private void value(@Nullable Object value, int depth) {

@@ -95,13 +95,8 @@ final class Invocation {
 
     /** Prints the text, or the named values ({@code name, value, name, value …}) as JSON, and returns {@link #SUCCESS}. */
     int succeed(@Nullable String text, @Nullable Object... namedValues) {
-        if (json()) {
-            Map<String, @Nullable Object> values = new LinkedHashMap<>();
-            for (int i = 0; i < namedValues.length; i += 2) values.put((String) namedValues[i], namedValues[i + 1]);
-            ui.output(GoJson.of(values));
-        } else if (text != null) {
-            ui.output(text);
-        }
+        if (json()) ui.output(GoJson.of(GoJson.object(namedValues)));
+        else if (text != null) ui.output(text);
         return SUCCESS;
     }
 

@@ -3,7 +3,6 @@ package dev.grapevine.serf.agent;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -93,10 +92,7 @@ final class KeysCommand {
         Map<String, String> messages =
                 response == null || response.messages() == null ? Map.of() : new TreeMap<>(response.messages());
         if (call.json()) {
-            Map<String, Object> document = new LinkedHashMap<>();
-            document.put("error", operation.errorPrefix + error);
-            document.put("messages", messages);
-            call.ui().output(GoJson.of(document));
+            call.ui().output(GoJson.of(GoJson.object("error", operation.errorPrefix + error, "messages", messages)));
             return Invocation.FAILURE;
         }
         if (!messages.isEmpty()) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.serf.node.SerfNodeBuilder;
+import dev.grapevine.runtime.HostName;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -85,8 +85,9 @@ final class MdnsDiscovery implements AutoCloseable {
         this.interfaces = interfaces;
         this.listener = listener;
         this.service = service(config.string("discover"));
+        String hostName = HostName.find().orElse("localhost").toLowerCase(Locale.ROOT);
         // Built now, so that an invalid DNS name is reported at startup.
-        this.answer = answer(config.string("discover"), agent.node().name(), hostName(), local);
+        this.answer = answer(config.string("discover"), agent.node().name(), hostName, local);
     }
 
     static Name service(String cluster) throws TextParseException {
@@ -173,14 +174,6 @@ final class MdnsDiscovery implements AutoCloseable {
 
     private static ProtocolFamily family(Address local) {
         return local.ip().length == 4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6;
-    }
-
-    private static String hostName() {
-        try {
-            return SerfNodeBuilder.hostName().toLowerCase(Locale.ROOT);
-        } catch (IllegalStateException e) {
-            return "localhost";
-        }
     }
 
     /** Responds to queries until closed. */

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** {@code serf members}. */
@@ -57,18 +58,15 @@ final class MembersCommand {
             fields.put("name", member.name());
             fields.put("addr", address(member));
             fields.put("port", member.port());
-            fields.put("tags", member.tags() == null ? null : GoJson.sorted(member.tags()));
+            fields.put("tags", member.tags() == null ? null : new TreeMap<>(member.tags()));
             fields.put("status", member.status());
-            Map<String, Object> protocol = new LinkedHashMap<>();
-            protocol.put("max", member.delegateMax());
-            protocol.put("min", member.delegateMin());
-            protocol.put("version", member.delegateCur());
-            fields.put("protocol", protocol);
+            fields.put(
+                    "protocol",
+                    GoJson.object(
+                            "max", member.delegateMax(), "min", member.delegateMin(), "version", member.delegateCur()));
             list.add(fields);
         }
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        document.put("members", list.isEmpty() ? null : list); // Serf prints null for an empty list
-        return GoJson.of(document);
+        return GoJson.of(GoJson.object("members", list.isEmpty() ? null : list)); // Serf prints null for an empty list
     }
 
     private static String address(RpcMember member) {

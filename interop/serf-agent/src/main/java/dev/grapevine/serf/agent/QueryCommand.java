@@ -5,12 +5,10 @@ import dev.grapevine.serf.rpc.RpcRequest;
 import dev.grapevine.serf.types.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
-import org.jspecify.annotations.Nullable;
 
 /** {@code serf query}. */
 final class QueryCommand {
@@ -67,10 +65,7 @@ final class QueryCommand {
             }
         });
         if (json) {
-            Map<String, @Nullable Object> document = new LinkedHashMap<>();
-            document.put("Acks", acks.isEmpty() ? null : acks);
-            document.put("Responses", responses);
-            ui.output(GoJson.of(document));
+            ui.output(GoJson.of(GoJson.object("Acks", acks.isEmpty() ? null : acks, "Responses", responses)));
             return Invocation.SUCCESS;
         }
         if (query.requestAck()) ui.output("Total Acks: " + acks.size());

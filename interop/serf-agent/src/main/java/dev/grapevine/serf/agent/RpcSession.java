@@ -1,5 +1,7 @@
 package dev.grapevine.serf.agent;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfMember;
@@ -164,11 +166,12 @@ final class RpcSession {
                 agent.userEvent(name, payload, coalesce);
             case RpcRequest.ForceLeave(String node, boolean prune) -> agent.forceLeave(node, prune);
             case RpcRequest.Join(List<String> targets, boolean replay) ->
-                response.body = new RpcBody.Joined(agent.join(orEmpty(targets), replay));
-            case RpcRequest.Members() -> response.body = new RpcBody.Members(rpcMembers(agent.members()));
+                response.body = new RpcBody.Joined(agent.join(requireNonNullElse(targets, List.of()), replay));
+            case RpcRequest.Members() ->
+                response.body = new RpcBody.Members(rpcMembers(agent.node().members()));
             case RpcRequest.MembersFiltered filter -> response.body = new RpcBody.Members(rpcMembers(filtered(filter)));
             case RpcRequest.Tags(Map<String, String> set, List<String> delete) ->
-                agent.updateTags(orEmpty(set), orEmpty(delete));
+                agent.updateTags(requireNonNullElse(set, Map.of()), requireNonNullElse(delete, List.of()));
             case RpcRequest.Stream(String type) -> streams.stream(type, seq);
             case RpcRequest.Monitor(String level) -> streams.monitor(level, seq);
             case RpcRequest.Stop(long stream) -> streams.stop(stream);
@@ -205,10 +208,11 @@ final class RpcSession {
     private List<SerfMember> filtered(RpcRequest.MembersFiltered filter) throws UserError {
         try {
             Map<String, Re2> tags = new LinkedHashMap<>();
-            orEmpty(filter.tags()).forEach((tag, expression) -> tags.put(tag, anchored(expression)));
+            requireNonNullElse(filter.tags(), Map.<String, String>of())
+                    .forEach((tag, expression) -> tags.put(tag, anchored(expression)));
             Re2 status = anchored(filter.status());
             Re2 name = anchored(filter.name());
-            return agent.members().stream()
+            return agent.node().members().stream()
                     .filter(member -> (filter.status().isEmpty()
                                     || status.find(member.status().wireName()))
                             && (filter.name().isEmpty() || name.find(member.name()))
@@ -237,14 +241,15 @@ final class RpcSession {
         } catch (IllegalArgumentException e) {
             throw new UserError(String.valueOf(e.getMessage()));
         }
-        SerfCommand.KeyResult result = agent.keys(command.apply(decoded));
+        SerfCommand.KeyResult result =
+                SerfAgent.await(agent.node().command(command.apply(decoded), SerfCommand.KeyResult.class));
         Map<String, Long> counts = null;
         if (((RpcBody.Keys) Objects.requireNonNull(response.body)).keys() != null) { // list-keys
             counts = new LinkedHashMap<>();
             for (Map.Entry<String, Integer> entry : result.keys().entrySet())
                 counts.put(entry.getKey(), (long) entry.getValue());
         }
-        response.error = Objects.requireNonNullElse(result.error(), "");
+        response.error = requireNonNullElse(result.error(), "");
         response.body =
                 new RpcBody.Keys(result.messages(), counts, result.numNodes(), result.numErr(), result.numResp());
     }
@@ -277,14 +282,6 @@ final class RpcSession {
                 versions.delegateMin(),
                 versions.delegateMax(),
                 versions.delegateCur());
-    }
-
-    private static <V> Map<String, V> orEmpty(@Nullable Map<String, V> map) {
-        return map == null ? Map.of() : map;
-    }
-
-    private static <V> List<V> orEmpty(@Nullable List<V> list) {
-        return list == null ? List.of() : list;
     }
 
     void close() {

@@ -115,7 +115,7 @@ final class RpcStreams {
     void respond(long id, @Nullable Bytes payload) throws UserError {
         SerfEvent.QueryReceived query = pending.get(id);
         if (query == null) throw new UserError("No pending queries matching ID");
-        SerfAgent.await(agent.respond(query, payload));
+        SerfAgent.await(agent.node().respond(query.key(), payload));
     }
 
     void monitor(String levelName, long seq) throws UserError {

@@ -4,9 +4,8 @@ import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMember;
 import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,14 +93,11 @@ final class ScriptRunner implements AutoCloseable {
     }
 
     private void onExit(String script, SerfEvent event, Path output, int status, SerfAgent agent) throws IOException {
+        long total = Files.size(output);
         byte[] tail;
-        long total;
-        try (FileChannel file = FileChannel.open(output)) {
-            total = file.size();
-            ByteBuffer end = ByteBuffer.allocate((int) Math.min(total, MAX_OUTPUT_BYTES));
-            file.position(total - end.capacity());
-            while (end.hasRemaining() && file.read(end) >= 0) continue;
-            tail = end.array();
+        try (InputStream in = Files.newInputStream(output)) {
+            in.skipNBytes(Math.max(0, total - MAX_OUTPUT_BYTES));
+            tail = in.readNBytes((int) Math.min(total, MAX_OUTPUT_BYTES));
         }
         if (total > tail.length)
             log.warn("agent: Script '" + script + "' generated " + total + " bytes of output, truncated to "
@@ -112,7 +108,7 @@ final class ScriptRunner implements AutoCloseable {
             return;
         }
         if (!(event instanceof SerfEvent.QueryReceived query) || total == 0) return;
-        agent.respond(query, Bytes.of(tail)).whenComplete((done, failure) -> {
+        agent.node().respond(query.key(), Bytes.of(tail)).whenComplete((done, failure) -> {
             if (failure != null)
                 log.warn("agent: Failed to respond to query 'query: " + query.name() + "': "
                         + SerfAgent.reason(failure));

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,14 +66,7 @@ final class SerfAgent implements AutoCloseable {
     static void onEvent(SerfEvent event, AgentLog log, List<Consumer<SerfEvent>> handlers) {
         switch (event) {
             case SerfEvent.LogMessage(SerfEvent.LogLevel level, String source, String text) ->
-                log.log(
-                        switch (level) {
-                            case DEBUG -> LogLevel.DEBUG;
-                            case INFO -> LogLevel.INFO;
-                            case WARN -> LogLevel.WARN;
-                            case ERR -> LogLevel.ERR;
-                        },
-                        source + ": " + sanitize(text));
+                log.log(LogLevel.valueOf(level.name()), source + ": " + sanitize(text));
             case SerfEvent.MembersChanged changed ->
                 dispatch(changed, changed.change().wireName(), log, handlers);
             case SerfEvent.UserEventReceived user -> dispatch(user, "user-event: " + user.name(), log, handlers);
@@ -164,24 +156,6 @@ final class SerfAgent implements AutoCloseable {
         return GoFlags.quoted(payload == null ? "" : payload.asString());
     }
 
-    CompletableFuture<Void> respond(SerfEvent.QueryReceived query, @Nullable Bytes payload) {
-        return node.respond(query.key(), payload);
-    }
-
-    /** Calls the node with a client's arguments. Serf reports those that are too large like any other failure. */
-    private static <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> call) {
-        try {
-            return call.get();
-        } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-    }
-
-    /** Sends a key command to all members. */
-    SerfCommand.KeyResult keys(SerfCommand command) throws UserError {
-        return await(node.command(command, SerfCommand.KeyResult.class));
-    }
-
     /** Deletes tags, then sets tags. */
     void updateTags(Map<String, String> set, List<String> delete) throws UserError {
         synchronized (tagsLock) {
@@ -195,12 +169,16 @@ final class SerfAgent implements AutoCloseable {
     /** Replaces all tags, in the tags file too. */
     void setTags(Map<String, String> changed) throws UserError {
         synchronized (tagsLock) {
-            await(submit(() -> node.setTags(changed)));
+            try {
+                await(node.setTags(changed));
+            } catch (IllegalArgumentException e) { // Serf reports tags that are too large like any other failure
+                throw new UserError(reason(e));
+            }
             tags = new LinkedHashMap<>(changed);
             if (tagsFile == null) return;
             try {
                 // Write only after the node accepted the tags; a file with invalid tags would prevent a restart.
-                PrivateFile.write(tagsFile, GoJson.of(GoJson.sorted(changed)));
+                PrivateFile.write(tagsFile, GoJson.of(new TreeMap<>(changed)));
             } catch (IOException e) {
                 String message = "Failed to write tags file: " + JsonFiles.describe(e, tagsFile);
                 log.error("agent: " + message);
@@ -209,12 +187,8 @@ final class SerfAgent implements AutoCloseable {
         }
     }
 
-    List<SerfMember> members() {
-        return node.members();
-    }
-
     SerfMember self() {
-        for (SerfMember member : members()) if (member.name().equals(node.name())) return member;
+        for (SerfMember member : node.members()) if (member.name().equals(node.name())) return member;
         throw new IllegalStateException("the local node is missing from the member list");
     }
 
@@ -237,11 +211,7 @@ final class SerfAgent implements AutoCloseable {
     }
 
     private static String snakeCase(String name) {
-        StringBuilder text = new StringBuilder();
-        for (char c : name.toCharArray())
-            if (Character.isUpperCase(c)) text.append('_').append(Character.toLowerCase(c));
-            else text.append(c);
-        return text.toString();
+        return name.replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
     }
 
     private static String valueOf(SerfStats stats, RecordComponent component) {

@@ -1,7 +1,6 @@
 package dev.grapevine.serf.agent;
 
 import java.io.PrintWriter;
-import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Map;
 
@@ -10,17 +9,6 @@ public final class SerfMain {
     private static final int NO_SUCH_COMMAND = 127;
 
     private SerfMain() {}
-
-    /**
-     * Runs the program and ends the process with its exit code.
-     *
-     * @param args the arguments after {@code serf}
-     */
-    public static void main(String[] args) {
-        PrintWriter out = new PrintWriter(System.out, true, charsetOf("stdout.encoding"));
-        PrintWriter err = new PrintWriter(System.err, true, charsetOf("stderr.encoding"));
-        System.exit(run(out, err, System.getenv(), List.of(args)));
-    }
 
     /**
      * Runs one command line, without the leading {@code serf}.
@@ -47,9 +35,5 @@ public final class SerfMain {
             text.append(String.format("    %-16s%s\n", command.name(), command.synopsis()));
         err.println(text);
         return help ? Invocation.SUCCESS : NO_SUCH_COMMAND;
-    }
-
-    private static Charset charsetOf(String property) {
-        return Charset.forName(System.getProperty(property), Charset.defaultCharset());
     }
 }
