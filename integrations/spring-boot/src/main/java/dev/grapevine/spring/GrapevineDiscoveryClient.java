@@ -5,13 +5,7 @@ import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
 /** Spring Cloud's blocking view of the {@link ServiceCatalog}. */
-final class GrapevineDiscoveryClient implements DiscoveryClient {
-    private final ServiceCatalog catalog;
-
-    GrapevineDiscoveryClient(ServiceCatalog catalog) {
-        this.catalog = catalog;
-    }
-
+record GrapevineDiscoveryClient(ServiceCatalog catalog) implements DiscoveryClient {
     @Override
     public String description() {
         return "Grapevine Discovery Client";

@@ -5,13 +5,7 @@ import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import reactor.core.publisher.Flux;
 
 /** Spring Cloud's reactive view of the {@link ServiceCatalog}. */
-final class GrapevineReactiveDiscoveryClient implements ReactiveDiscoveryClient {
-    private final ServiceCatalog catalog;
-
-    GrapevineReactiveDiscoveryClient(ServiceCatalog catalog) {
-        this.catalog = catalog;
-    }
-
+record GrapevineReactiveDiscoveryClient(ServiceCatalog catalog) implements ReactiveDiscoveryClient {
     @Override
     public String description() {
         return "Grapevine Reactive Discovery Client";

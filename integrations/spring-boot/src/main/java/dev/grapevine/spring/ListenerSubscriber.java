@@ -14,17 +14,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Subscribes the methods that have a {@link GrapevineListener}, once all beans exist. That creates lazy beans too. */
-final class ListenerSubscriber implements SmartInitializingSingleton {
-    private final Grapevine node;
-    private final ConfigurableListableBeanFactory beans;
-    private final Environment environment;
-
-    ListenerSubscriber(Grapevine node, ConfigurableListableBeanFactory beans, Environment environment) {
-        this.node = node;
-        this.beans = beans;
-        this.environment = environment;
-    }
-
+record ListenerSubscriber(Grapevine node, ConfigurableListableBeanFactory beans, Environment environment)
+        implements SmartInitializingSingleton {
     @Override
     public void afterSingletonsInstantiated() {
         BeanMethod.forEach(beans, GrapevineListener.class, this::subscribe);

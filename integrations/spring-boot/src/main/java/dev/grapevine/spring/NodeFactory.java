@@ -24,9 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeansException;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
 
@@ -53,6 +50,7 @@ final class NodeFactory {
     private final Environment environment;
     private final NodeProperties settings;
     private final NodeIdentity identity;
+    private final PropertyGroup group;
 
     NodeFactory(GrapevineProperties properties, ApplicationContext context) {
         this.properties = properties;
@@ -60,21 +58,23 @@ final class NodeFactory {
         this.environment = context.getEnvironment();
         this.settings = new NodeProperties(environment);
         this.identity = new NodeIdentity(properties, environment);
+        this.group = new PropertyGroup("grapevine", context);
     }
 
     Grapevine start(TestIsolation test) {
         JdkTimer.startDetached();
         boolean isIsolated = TestIsolation.applies(properties, environment);
         try {
-            Grapevine.Builder builder =
-                    newBuilder().cluster(environment.getProperty("spring.application.name", "default"));
+            Grapevine.Builder builder = group.naming("name", () -> Grapevine.builder(identity.name()))
+                    .cluster(environment.getProperty("spring.application.name", "default"));
             for (Setting<?> setting : SettingTable.ALL)
                 if (!isIsolated || !PRODUCTION_ONLY.contains(setting))
                     settings.find(setting).ifPresent(value -> setting.applyTo(builder, value));
             builder.tags(identity.tags());
             if (!isIsolated) setBeans(builder);
             else if (settings.find(DATA_DIRECTORY).isPresent()) builder.dataDirectory(test.directory());
-            set("executor", properties.executor(), bean -> builder.executor(context.getBean(bean, Executor.class)));
+            group.set(
+                    "executor", properties.executor(), bean -> builder.executor(context.getBean(bean, Executor.class)));
             context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
             return withQuotas(builder.start(node -> {
                 if (isIsolated) ExtensionHost.of(node).expectNoPeers();
@@ -84,16 +84,8 @@ final class NodeFactory {
         }
     }
 
-    private Grapevine.Builder newBuilder() {
-        try {
-            return Grapevine.builder(identity.name());
-        } catch (IllegalArgumentException e) {
-            throw new InvalidPropertyException("grapevine.name", e);
-        }
-    }
-
     private void setBeans(Grapevine.Builder builder) {
-        set("tls", BundleTlsProvider.options(context), builder::tls);
+        group.set("tls", BundleTlsProvider.options(context), builder::tls);
         List<SeedProvider> providers = new ArrayList<>(new SeedProviderFactory(context).create());
         context.getBeanProvider(SeedProvider.class).orderedStream().forEach(providers::add);
         providers.forEach(builder::seedProvider);
@@ -107,7 +99,7 @@ final class NodeFactory {
         try {
             properties
                     .quotas()
-                    .forEach((name, quota) -> set(
+                    .forEach((name, quota) -> group.set(
                             "quotas." + name,
                             quota,
                             size -> node.state().setQuota(name, size.toBytes()).join()));
@@ -115,14 +107,6 @@ final class NodeFactory {
         } catch (RuntimeException e) {
             node.close();
             throw e;
-        }
-    }
-
-    private static <T> void set(String property, @Nullable T value, Consumer<T> setter) {
-        try {
-            if (value != null) setter.accept(value);
-        } catch (IllegalArgumentException | BeansException e) {
-            throw new InvalidPropertyException("grapevine." + property, e);
         }
     }
 }

@@ -9,19 +9,11 @@ import org.springframework.beans.BeansException;
 import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Turns the properties under one prefix into objects of the optional {@code grapevine-seeds}, naming any at fault. */
-final class PropertyGroup {
+/** Applies the properties under one prefix, naming any at fault. Some need the optional {@code grapevine-seeds}. */
+record PropertyGroup(String prefix, ApplicationContext context) {
     // Flyway refuses a schema that has a table before its first migration, and a migration may create ours.
     private static final List<String> SCHEMA_INITIALIZERS =
             List.of("flywayInitializer", "liquibase", "dataSourceScriptDatabaseInitializer");
-
-    private final String prefix;
-    private final ApplicationContext context;
-
-    PropertyGroup(String prefix, ApplicationContext context) {
-        this.prefix = prefix;
-        this.context = context;
-    }
 
     <T> T fromModule(String group, Supplier<T> step) {
         if (!ClassUtils.isPresent("dev.grapevine.seeds.JdbcSeeds", context.getClassLoader()))
@@ -42,7 +34,7 @@ final class PropertyGroup {
     <T> void set(String property, @Nullable T value, Consumer<T> setter) {
         try {
             if (value != null) setter.accept(value);
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | BeansException e) {
             throw invalid(property, e);
         }
     }
