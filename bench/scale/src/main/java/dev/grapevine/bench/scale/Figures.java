@@ -13,13 +13,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lays measurements out as tables, with a row per figure and a column per cluster size. */
 final class Figures {
-    record Table(String heading, List<String> columns, List<List<String>> rows) {}
+    record Section(String heading, List<String> columns, List<List<String>> rows) {}
 
     private final List<String> columns = new ArrayList<>(List.of("members"));
     private final Map<String, Map<String, List<String>>> rowsByHeading = new LinkedHashMap<>();
@@ -29,7 +28,7 @@ final class Figures {
         sizes.forEach(columns::add);
     }
 
-    static List<Table> tables(List<Measurement> sizes) {
+    static List<Section> tables(List<Measurement> sizes) {
         Figures figures = new Figures(sizes.stream()
                 .map(size -> Numbers.format(size.members()) + (size.partialView() ? " (partial view)" : "")));
         for (Measurement size : sizes) {
@@ -39,7 +38,7 @@ final class Figures {
         return figures.toTables();
     }
 
-    static List<Table> featureTables(List<FeatureLoad> results) {
+    static List<Section> featureTables(List<FeatureLoad> results) {
         List<Integer> sizes =
                 results.stream().map(FeatureLoad::members).distinct().sorted().toList();
         Figures figures = new Figures(sizes.stream().map(size -> Numbers.format(size)));
@@ -50,9 +49,9 @@ final class Figures {
         return figures.toTables();
     }
 
-    private List<Table> toTables() {
-        List<Table> tables = new ArrayList<>();
-        rowsByHeading.forEach((heading, rows) -> tables.add(new Table(heading, columns, List.copyOf(rows.values()))));
+    private List<Section> toTables() {
+        List<Section> tables = new ArrayList<>();
+        rowsByHeading.forEach((heading, rows) -> tables.add(new Section(heading, columns, List.copyOf(rows.values()))));
         return tables;
     }
 
@@ -123,11 +122,6 @@ final class Figures {
                 .computeIfAbsent(figure, unused -> new ArrayList<>(Collections.nCopies(columns.size(), "–")));
         row.set(0, figure);
         row.set(column, value);
-    }
-
-    /** Returns a figure of the steady phase; null if that phase or the figure is missing. */
-    static <T> @Nullable T steady(Measurement size, Function<Steady, @Nullable T> figure) {
-        return size.steady() == null ? null : figure.apply(size.steady());
     }
 
     /** Formats a time that is null or infinite if the wait ended at {@code limit}. */

@@ -1,6 +1,10 @@
 package dev.grapevine.bench.scale;
 
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,4 +81,23 @@ record Measurement(
      * @param falseFailures the running members that were listed as failed by one that could reach them throughout
      */
     record Recovery(@Nullable Double seconds, Map<String, @Nullable Double> secondsByPart, int falseFailures) {}
+
+    static List<Measurement> fullViews(List<Measurement> sizes) {
+        return sizes.stream().filter(size -> !size.partialView).toList();
+    }
+
+    /** Returns a figure by the number of members, without the sizes that lack it. */
+    static <T> NavigableMap<Integer, T> bySize(List<Measurement> sizes, Function<Measurement, @Nullable T> figure) {
+        NavigableMap<Integer, T> values = new TreeMap<>();
+        for (Measurement size : sizes) {
+            T value = figure.apply(size);
+            if (value != null) values.put(size.members(), value);
+        }
+        return values;
+    }
+
+    /** Like {@link #bySize}, for a figure of the steady phase. */
+    static <T> NavigableMap<Integer, T> steadyBySize(List<Measurement> sizes, Function<Steady, @Nullable T> figure) {
+        return bySize(sizes, size -> size.steady == null ? null : figure.apply(size.steady));
+    }
 }

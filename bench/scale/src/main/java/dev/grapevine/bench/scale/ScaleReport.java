@@ -1,6 +1,9 @@
 package dev.grapevine.bench.scale;
 
-import dev.grapevine.bench.scale.Figures.Table;
+import dev.grapevine.bench.results.Chart;
+import dev.grapevine.bench.results.ResultFile;
+import dev.grapevine.bench.results.Table;
+import dev.grapevine.bench.scale.Figures.Section;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
 import java.io.IOException;
@@ -12,7 +15,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The result of {@code bench/run scale}, and its {@code --json} document.
@@ -28,7 +30,7 @@ record ScaleReport(
         List<Target> targets,
         List<Measurement> sizes,
         List<FeatureLoad> features) {
-    private static final String RESULTS = "results.json";
+    private static final String RESULTS = "results";
     private static final String PAGE = "README.md";
 
     /** Judges the results. */
@@ -48,11 +50,12 @@ record ScaleReport(
      * @throws IllegalArgumentException if that has another workload or seed
      */
     ScaleReport withEarlier(Path directory) {
-        Path file = directory.resolve(RESULTS);
+        ResultFile stored = new ResultFile(directory, RESULTS);
+        Path file = stored.path();
         if (!Files.exists(file)) return this;
         ScaleReport earlier;
         try {
-            earlier = JsonMapper.shared().readValue(file, ScaleReport.class);
+            earlier = stored.read(ScaleReport.class);
         } catch (JacksonException e) {
             throw new IllegalArgumentException(
                     file + " is not a result of bench/run scale: choose another directory", e);
@@ -78,7 +81,7 @@ record ScaleReport(
 
     /** Returns whether writing there would replace a {@code README.md} that is not ours. */
     static boolean wouldOverwrite(Path directory) {
-        return Files.exists(directory.resolve(PAGE)) && !Files.exists(directory.resolve(RESULTS));
+        return Files.exists(directory.resolve(PAGE)) && !Files.exists(new ResultFile(directory, RESULTS).path());
     }
 
     private long count(boolean met) {
@@ -97,9 +100,9 @@ record ScaleReport(
                 + (unmeasured == 0 ? "." : ", " + unmeasured + " not measured.");
     }
 
-    private List<Table> tables() {
-        List<Table> tables = new ArrayList<>();
-        tables.add(new Table(
+    private List<Section> tables() {
+        List<Section> tables = new ArrayList<>();
+        tables.add(new Section(
                 "Targets",
                 List.of("target", "measured (worst size)", "status"),
                 targets.stream()
@@ -125,7 +128,7 @@ record ScaleReport(
 
     Page page() {
         Page page = new Page(title()).text(setting());
-        for (Table table : tables()) page.table(table.heading(), table.columns(), table.rows());
+        for (Section table : tables()) page.table(table.heading(), table.columns(), table.rows());
         for (Plot plot : Stream.concat(Plot.all(sizes).stream(), Plot.ofFeatures(features).stream())
                 .toList())
             page.logLines(
@@ -136,29 +139,29 @@ record ScaleReport(
 
     /** Writes {@code README.md} with the tables, the plots that it shows, and {@code results.json}. */
     void write(Path directory) throws IOException {
-        JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(directory.resolve(RESULTS), this);
+        new ResultFile(directory, RESULTS).write(this);
         StringBuilder text = new StringBuilder("# " + title() + "\n\nWritten by `" + command + "`.\n\n");
         text.append(setting()).append("\n\n");
         for (String problem : problems.values())
             text.append("**").append(problem).append("**\n\n");
         text.append(summary()).append('\n');
-        for (Table table : tables()) {
-            text.append("\n## ").append(table.heading()).append("\n\n").append(markdownRow(table.columns()));
-            text.append("|---".repeat(table.columns().size())).append("|\n");
-            for (List<String> row : table.rows()) text.append(markdownRow(row));
+        for (Section table : tables()) {
+            Table markdown = new Table(
+                    table.columns().getFirst(),
+                    table.columns().subList(1, table.columns().size()));
+            for (List<String> row : table.rows()) markdown.row(row.getFirst(), row.subList(1, row.size()));
+            text.append("\n## " + table.heading() + "\n\n" + markdown);
         }
         text.append("\n## Plots\n");
         try {
             for (Plot plot : Plot.all(sizes)) {
-                Files.write(directory.resolve(plot.file()), plot.png());
-                text.append("\n![")
-                        .append(plot.title())
-                        .append("](")
-                        .append(plot.file())
-                        .append(")\n");
+                plot.chart().write(directory.resolve(plot.file()));
+                text.append("\n![" + plot.title() + "](" + plot.file() + ")\n");
             }
             if (!features.isEmpty()) {
-                Files.write(directory.resolve(Plot.FEATURES), Plot.grid(Plot.ofFeatures(features)));
+                List<Chart> charts =
+                        Plot.ofFeatures(features).stream().map(Plot::chart).toList();
+                Chart.writeGrid(charts, directory.resolve(Plot.FEATURES));
                 text.append("\n![Load by feature](" + Plot.FEATURES + ")\n");
             }
         } catch (LinkageError | InternalError | RuntimeException noFonts) {
@@ -166,9 +169,5 @@ record ScaleReport(
             text.append("). Install fontconfig and a font, or use `--report`.\n");
         }
         Files.writeString(directory.resolve(PAGE), text);
-    }
-
-    private static String markdownRow(List<String> cells) {
-        return "| " + String.join(" | ", cells) + " |\n";
     }
 }

@@ -2,6 +2,9 @@ package dev.grapevine.bench.scale;
 
 import static dev.grapevine.bench.scale.Figures.seconds;
 import static dev.grapevine.bench.scale.Figures.times;
+import static dev.grapevine.bench.scale.Measurement.bySize;
+import static dev.grapevine.bench.scale.Measurement.fullViews;
+import static dev.grapevine.bench.scale.Measurement.steadyBySize;
 
 import dev.grapevine.bench.scale.Measurement.Heap;
 import dev.grapevine.bench.scale.Measurement.Load;
@@ -36,9 +39,7 @@ record Target(String target, String measured, @Nullable Boolean met) {
     static List<Target> all(Workload workload, List<Measurement> sizes, List<FeatureLoad> features) {
         List<Target> targets = new ArrayList<>();
         if (!sizes.isEmpty() || features.isEmpty()) targets.addAll(all(sizes));
-        if (workload.quorum())
-            targets.add(quorumIsFlat(
-                    bySize(sizes, size -> size.partialView() ? null : Figures.steady(size, Steady::load))));
+        if (workload.quorum()) targets.add(quorumIsFlat(steadyBySize(fullViews(sizes), Steady::load)));
         FeatureLoad.index(features).forEach((feature, results) -> {
             NavigableMap<Integer, Load> loads = new TreeMap<>();
             Map<Integer, Double> failed = new TreeMap<>();
@@ -60,30 +61,22 @@ record Target(String target, String measured, @Nullable Boolean met) {
     }
 
     static List<Target> all(List<Measurement> sizes) {
-        List<Measurement> full =
-                sizes.stream().filter(size -> !size.partialView()).toList();
+        List<Measurement> full = fullViews(sizes);
         NavigableMap<Integer, Steady> steady = bySize(full, Measurement::steady);
-        NavigableMap<Integer, Spread> health = bySize(full, size -> Figures.steady(size, Steady::health));
+        NavigableMap<Integer, Spread> health = steadyBySize(full, Steady::health);
         List<Target> targets = new ArrayList<>();
         targets.add(loadIsFlat(steady));
         targets.add(worst(
                 "the busiest member sends at most 3 times the mean",
-                bySize(
-                        sizes,
-                        size -> Figures.steady(
-                                size, s -> s.load().busiest() / s.load().mean())),
+                steadyBySize(sizes, s -> s.load().busiest() / s.load().mean()),
                 3,
                 Figures::times));
         targets.add(healthIsLogarithmic(health));
         targets.add(worst(
                 "every health change is known to all within 2 s",
-                bySize(
+                steadyBySize(
                         full,
-                        size -> Figures.steady(
-                                size,
-                                s -> s.health() == null
-                                        ? null
-                                        : orNever(s.health().maxSeconds()))),
+                        s -> s.health() == null ? null : orNever(s.health().maxSeconds())),
                 2,
                 value -> seconds(value, FleetRun.DRAIN_LIMIT)));
         targets.add(heapIsSmall(steady));
@@ -169,16 +162,6 @@ record Target(String target, String measured, @Nullable Boolean met) {
                         format.apply(worst.getValue()) + " at " + Numbers.format(worst.getKey()),
                         worst.getValue() <= limit))
                 .orElse(unmeasured(target));
-    }
-
-    private static <T> NavigableMap<Integer, T> bySize(
-            List<Measurement> sizes, Function<Measurement, @Nullable T> figure) {
-        NavigableMap<Integer, T> values = new TreeMap<>();
-        for (Measurement size : sizes) {
-            T value = figure.apply(size);
-            if (value != null) values.put(size.members(), value);
-        }
-        return values;
     }
 
     private static String range(NavigableMap<Integer, ?> sizes) {
