@@ -8,13 +8,11 @@ import dev.grapevine.bench.harness.Worker;
 import dev.grapevine.bench.library.Library;
 import dev.grapevine.bench.results.Figure;
 import dev.grapevine.bench.results.Measurement;
-import dev.grapevine.bench.results.Results;
 import dev.grapevine.bench.results.Scenario;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -32,8 +30,6 @@ public final class JoinSuite extends Comparison {
 
     @Option(names = "--loops", paramLabel = "N", description = "The event loops that the members share.")
     private int loops = 1;
-
-    private @Nullable ChildJvm jvm;
 
     private record Storm(int members, int loops) implements Request<Map<Figure, Double>> {
         @Override
@@ -62,13 +58,7 @@ public final class JoinSuite extends Comparison {
 
     @Override
     protected void measure(Library library) throws IOException {
-        if (jvm == null) jvm = startJvm("all", List.of(library), Nodes.JVM_OPTIONS);
+        ChildJvm jvm = sharedJvm(Nodes.JVM_OPTIONS);
         record(Measurement.of(Scenario.of(members, 0), jvm.ask(new Storm(members, loops), Duration.ofMinutes(10))));
-    }
-
-    @Override
-    protected boolean finish(Results results) {
-        if (jvm != null) jvm.close();
-        return true;
     }
 }

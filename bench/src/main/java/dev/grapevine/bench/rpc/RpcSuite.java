@@ -1,7 +1,6 @@
 package dev.grapevine.bench.rpc;
 
 import dev.grapevine.bench.harness.Callers;
-import dev.grapevine.bench.harness.ChildJvm;
 import dev.grapevine.bench.harness.Comparison;
 import dev.grapevine.bench.harness.LocalCluster;
 import dev.grapevine.bench.harness.Request;
@@ -12,7 +11,6 @@ import dev.grapevine.bench.library.Peer;
 import dev.grapevine.bench.results.Figure;
 import dev.grapevine.bench.results.Measurement;
 import dev.grapevine.bench.results.Numbers;
-import dev.grapevine.bench.results.Results;
 import dev.grapevine.bench.results.Scenario;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,7 +21,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -51,7 +48,7 @@ public final class RpcSuite extends Comparison {
     @Option(names = "--measure-ms", paramLabel = "MILLIS", description = "How long each run takes.")
     private int measureMillis = 500;
 
-    private @Nullable ChildJvm jvm;
+    private boolean isFirstRun = true;
 
     /** A library's first turn starts its cluster. */
     private record Turn(Library library, int members, int callers, int millis) implements Request<Map<Figure, Double>> {
@@ -116,23 +113,18 @@ public final class RpcSuite extends Comparison {
 
     @Override
     protected void measure(Library library) throws IOException {
-        if (jvm == null) {
-            jvm = startJvm("all", libraries(), List.of("-Xmx2g"));
+        if (isFirstRun) {
+            isFirstRun = false;
             for (int i = 0; i < WARM_UP_TURNS; i++)
-                for (Library each : libraries()) turn(jvm, each, warmUpMillis / WARM_UP_TURNS);
+                for (Library each : libraries()) turn(each, warmUpMillis / WARM_UP_TURNS);
         }
-        record(Measurement.of(Scenario.of(members, BYTES), turn(jvm, library, measureMillis)));
+        record(Measurement.of(Scenario.of(members, BYTES), turn(library, measureMillis)));
     }
 
-    private Map<Figure, Double> turn(ChildJvm in, Library library, int millis) throws IOException {
-        return in.ask(
-                new Turn(library, members, callers, millis),
-                Duration.ofMinutes(5).plusMillis(millis));
-    }
-
-    @Override
-    protected boolean finish(Results results) {
-        if (jvm != null) jvm.close();
-        return true;
+    private Map<Figure, Double> turn(Library library, int millis) throws IOException {
+        return sharedJvm(List.of("-Xmx2g"))
+                .ask(
+                        new Turn(library, members, callers, millis),
+                        Duration.ofMinutes(5).plusMillis(millis));
     }
 }
