@@ -9,10 +9,6 @@ import org.jspecify.annotations.Nullable;
 final class DirectRounds {
     private DirectRounds() {}
 
-    static RunResult run(Epidemic epidemic, long seed, long run) {
-        return run(epidemic, seed, run, null);
-    }
-
     static RunResult run(Epidemic epidemic, long seed, long run, @Nullable PropagationTree tree) {
         EpidemicState state = new EpidemicState(epidemic, RandomStream.of(seed, run, 0, 0, 0), tree);
         InformedCounts tally = new InformedCounts(1);

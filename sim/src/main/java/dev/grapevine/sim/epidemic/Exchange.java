@@ -1,19 +1,15 @@
 package dev.grapevine.sim.epidemic;
 
+import java.util.Locale;
+
 /** The direction in which a contact carries updates (Demers et al., PODC 1987, §1.3). */
 public enum Exchange {
     /** The caller sends. */
-    PUSH("push"),
+    PUSH,
     /** The caller requests. */
-    PULL("pull"),
+    PULL,
     /** Both. */
-    PUSH_PULL("push-pull");
-
-    private final String label;
-
-    Exchange(String label) {
-        this.label = label;
-    }
+    PUSH_PULL;
 
     boolean pushes() {
         return this != PULL;
@@ -25,7 +21,7 @@ public enum Exchange {
 
     /** Returns the name on the command line and in reports. */
     public String label() {
-        return label;
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /**
@@ -35,7 +31,7 @@ public enum Exchange {
      */
     public static Exchange of(String label) {
         for (Exchange exchange : values()) {
-            if (exchange.label.equals(label)) return exchange;
+            if (exchange.label().equals(label)) return exchange;
         }
         throw new IllegalArgumentException("unknown exchange '" + label + "': push, pull or push-pull");
     }

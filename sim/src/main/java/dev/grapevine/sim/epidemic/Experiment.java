@@ -1,8 +1,7 @@
 package dev.grapevine.sim.epidemic;
 
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -128,7 +127,7 @@ public final class Experiment {
         return switch (dissemination) {
             case Dissemination.AntiEntropy() ->
                 switch (epidemic.clock()) {
-                    case SYNCHRONOUS -> DirectRounds.run(epidemic, seed, run);
+                    case SYNCHRONOUS -> DirectRounds.run(epidemic, seed, run, null);
                     case POISSON -> PoissonRun.run(epidemic, seed, run, null);
                     case PERIODIC -> PeriodicRun.run(epidemic, ContactOrder.SEQUENTIAL, seed, run, null);
                 };
@@ -141,13 +140,11 @@ public final class Experiment {
 
     /** Summarizes the runs completed so far. Other threads may call this during {@link #run}. */
     public Summary summary() {
-        RunResult[] completed = new RunResult[results.length()];
-        int count = 0;
-        for (int run = 0; run < completed.length; run++) {
+        List<RunResult> finished = new ArrayList<>();
+        for (int run = 0; run < results.length(); run++) {
             RunResult result = results.get(run);
-            if (result != null) completed[count++] = result;
+            if (result != null) finished.add(result);
         }
-        List<RunResult> finished = List.of(Objects.requireNonNull(Arrays.copyOf(completed, count)));
         return Summary.of(finished, epidemic.live(), (System.nanoTime() - startedNanos) / 1e9);
     }
 }

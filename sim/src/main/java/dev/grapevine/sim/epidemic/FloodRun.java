@@ -89,9 +89,7 @@ final class FloodRun {
         while (component[source] != largest);
         InformedCounts tally = new InformedCounts(1);
         flood(source, components + 1, tally);
-        long sent = 1;
-        for (int i = 0; i < size; i++)
-            sent += degree - 1; // including crashed neighbors; the source sends to all of its neighbors
+        long sent = 1 + size * (degree - 1L); // including crashed neighbors; the source sends to all of its neighbors
         return tally.toResult(tally.rounds(), sent, size - 1L, sent, live);
     }
 

@@ -63,10 +63,6 @@ final class RandomStream {
         return (long) (probability * 0x1.0p53);
     }
 
-    double exponential() {
-        return -StrictMath.log(nextDouble());
-    }
-
     private double normal() {
         while (true) {
             double x = 2 * nextDouble() - 1;

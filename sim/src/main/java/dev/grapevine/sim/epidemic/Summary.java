@@ -2,6 +2,7 @@ package dev.grapevine.sim.epidemic;
 
 import dev.grapevine.sim.internal.Quantile;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 
 /**
  * The aggregated results of an experiment.
@@ -74,21 +75,14 @@ public record Summary(
         }
         return new Summary(
                 results.size(),
-                statistic(results.stream().mapToDouble(RunResult::rounds).toArray()),
-                statistic(results.stream().mapToDouble(RunResult::meanReception).toArray()),
-                statistic(results.stream()
-                        .mapToDouble(result -> result.payloads() / (double) live)
-                        .toArray()),
-                statistic(results.stream()
-                        .mapToDouble(result ->
-                                result.checkedPayloads() / Math.max(1.0, (double) live - result.residue() - 1))
-                        .toArray()),
-                statistic(results.stream()
-                        .mapToDouble(result -> result.residue() / (double) live)
-                        .toArray()),
-                statistic(results.stream()
-                        .mapToDouble(result -> result.residue() == 0 ? 1 : 0)
-                        .toArray()),
+                statistic(results, RunResult::rounds),
+                statistic(results, RunResult::meanReception),
+                statistic(results, result -> result.payloads() / (double) live),
+                statistic(
+                        results,
+                        result -> result.checkedPayloads() / Math.max(1.0, (double) live - result.residue() - 1)),
+                statistic(results, result -> result.residue() / (double) live),
+                statistic(results, result -> result.residue() == 0 ? 1 : 0),
                 curve,
                 minCurve,
                 maxCurve,
@@ -98,7 +92,8 @@ public record Summary(
                 hash);
     }
 
-    private static Statistic statistic(double[] values) {
+    private static Statistic statistic(List<RunResult> results, ToDoubleFunction<RunResult> metric) {
+        double[] values = results.stream().mapToDouble(metric).toArray();
         double sum = 0;
         for (double value : values) sum += value;
         double mean = sum / values.length;

@@ -101,11 +101,6 @@ public final class Theory {
         public double expected() {
             return Double.isNaN(adjusted) ? value : adjusted;
         }
-
-        /** Returns whether the value is not directly comparable; {@link #note} says why. */
-        public boolean isAdjusted() {
-            return !note.isEmpty();
-        }
     }
 
     private static final List<Reference> REFERENCES = read();

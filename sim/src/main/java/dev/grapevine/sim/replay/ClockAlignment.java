@@ -15,7 +15,7 @@ import java.util.Map;
  */
 final class ClockAlignment {
     /** A datagram seen at both ends; each timestamp is on that node's own clock. */
-    record Match(int from, long sentNanos, int to, long receivedNanos, int sizeBytes) {}
+    record Match(int from, long sentNanos, int to, long receivedNanos) {}
 
     private record Key(int from, int to, long hash) {}
 
@@ -64,7 +64,7 @@ final class ClockAlignment {
                 NodeLog.Datagram original =
                         unmatched == null ? null : unmatched.poll(); // identical datagrams are matched in order
                 if (original == null) continue;
-                matches.add(new Match(from, original.atNanos(), to, datagram.atNanos(), datagram.sizeBytes()));
+                matches.add(new Match(from, original.atNanos(), to, datagram.atNanos()));
                 // If one of several identical datagrams is lost, the next is mismatched, so only unique datagrams are
                 // used for timing.
                 if (sendCounts.getOrDefault(key, 0) == 1)

@@ -29,7 +29,7 @@ import java.util.TreeMap;
 /** The result of replaying one node: what it sent, received and published, timed by its own clock. */
 final class NodeLog {
     /** A datagram that was sent to {@code peer} or received from it. */
-    record Datagram(long hash, Address peer, long atNanos, int sizeBytes) {}
+    record Datagram(long hash, Address peer, long atNanos) {}
 
     /** An event that the node published. */
     record Published(long atNanos, Event event) {}
@@ -66,14 +66,14 @@ final class NodeLog {
         for (Input input; (input = replay.step()) != null; ) {
             long now = replay.nowNanos();
             if (input instanceof Input.Datagram(Address from, ByteBuffer packet))
-                received.add(new Datagram(ContentHash.of(packet), from, now, packet.remaining()));
+                received.add(new Datagram(ContentHash.of(packet), from, now));
             if (input instanceof Input.Paused(long lostNanos)) pauses.add(new long[] {now - lostNanos, lostNanos});
             left |= input instanceof Input.CommandReceived(long id, Command command)
                     && command instanceof MemberCommand.Leave;
             for (Effect effect : replay.effects()) {
                 bytesSent += Traffic.sentBytes(effect);
                 if (effect instanceof Effect.SendDatagram(Address to, ByteBuffer packet))
-                    sent.add(new Datagram(ContentHash.of(packet), to, now, packet.remaining()));
+                    sent.add(new Datagram(ContentHash.of(packet), to, now));
                 if (effect instanceof Effect.Publish(Event event)
                         && (event instanceof MemberChanged || event instanceof Rumor))
                     published.add(new Published(now, event));

@@ -121,11 +121,6 @@ public final class Recording {
 
     /** Returns whether the recording can be replayed. If its beginning was overwritten, it can only be read. */
     public boolean canBeReplayed() {
-        return hasBeginning();
-    }
-
-    /** Returns whether the recording still has its first input, which a replay needs. */
-    public boolean hasBeginning() {
         return header.firstInput() == 0;
     }
 

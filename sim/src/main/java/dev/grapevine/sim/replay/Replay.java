@@ -51,7 +51,7 @@ public final class Replay {
         this.recording = recording;
         this.machine = machine;
         this.hash = new EffectHash();
-        if (!recording.hasBeginning())
+        if (!recording.canBeReplayed())
             stop("the beginning was overwritten: inputs 0 to "
                     + (recording.header().firstInput() - 1) + " are gone");
         else advance();

@@ -31,8 +31,7 @@ final class ConfigSection {
     }
 
     boolean has(String key) {
-        knownKeys.add(key);
-        return object.get(key) != null;
+        return value(key) != null;
     }
 
     String text(String key, String defaultValue) {

@@ -7,7 +7,6 @@ import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.LruInterner;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.RingEvent;
-import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.BootContext;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
@@ -15,13 +14,10 @@ import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.KnownPeer;
 import dev.grapevine.swim.Membership;
-import dev.grapevine.swim.MembershipSettings;
 import dev.grapevine.transport.TransportMode;
-import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.ProcessSecret;
 import java.util.HashMap;
@@ -36,35 +32,24 @@ final class NodeFactory implements MachineFactory {
     private static final PeerIdentity CERTIFICATE = new PeerIdentity("", List.of(), Long.MAX_VALUE);
     private static final long HANDSHAKE_NANOS = 6_000_000;
 
-    private final MembershipSettings settings;
-    private final RumorSettings rumors;
-    private final ProtocolSettings protocolSettings;
-    private final TransportSettings transport;
-    private final int clusters;
+    private final Scenario scenario;
     private final List<String> zones;
-    private final boolean hasOneClusterName;
-    private final @Nullable Protocol protocol;
     private final @Nullable EncryptionKeys keys;
     private final Map<Integer, Integer> clones = new HashMap<>(); // looked up, never iterated
     private final Interner interner = new LruInterner();
 
     NodeFactory(Scenario scenario) {
         this.keys = scenario.encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null;
-        this.protocol = scenario.protocol;
-        this.settings = scenario.settings;
-        this.rumors = scenario.rumors;
-        this.protocolSettings = scenario.protocolSettings;
-        this.transport = scenario.transport;
-        this.clusters = scenario.clusters;
+        this.scenario = scenario;
         this.zones =
                 IntStream.range(0, scenario.zones).mapToObj(zone -> "z" + zone).toList();
-        this.hasOneClusterName = scenario.hasOneClusterName;
     }
 
     @Override
     public Machine start(BootContext start) {
-        String cluster = "sim" + (hasOneClusterName ? 0 : clusterOf(start.host()));
-        if (protocol != null) return new ProtocolAdapter(protocol, cluster, name(start.host()), start);
+        String cluster = "sim" + (scenario.hasOneClusterName ? 0 : clusterOf(start.host()));
+        if (scenario.protocol != null)
+            return new ProtocolAdapter(scenario.protocol, cluster, name(start.host()), start);
         Object knownPeers = start.disk().read(KNOWN_PEERS);
         NodeSettings node = new NodeSettings(
                 cluster,
@@ -74,13 +59,13 @@ final class NodeFactory implements MachineFactory {
                 zones.isEmpty() ? Tags.NONE : Tags.of(Map.of("zone", zone(start.host()))),
                 keys,
                 ProcessSecret.simulated(start.random().nextLong()),
-                settings,
-                rumors,
+                scenario.settings,
+                scenario.rumors,
                 knownPeers instanceof NodeEvent.KnownPeersChanged(List<KnownPeer> peers) ? peers : List.of(),
-                protocolSettings,
-                transport);
+                scenario.protocolSettings,
+                scenario.transport);
         NodeMachine machine = new NodeMachine(node, start.random(), interner);
-        return transport.tls() == null
+        return scenario.transport.tls() == null
                 ? machine
                 : new SimulatedTls(
                         machine,
@@ -98,17 +83,17 @@ final class NodeFactory implements MachineFactory {
 
     @Override
     public String zone(int host) {
-        return zones.isEmpty() ? "" : zones.get(host / clusters % zones.size());
+        return zones.isEmpty() ? "" : zones.get(host / scenario.clusters % zones.size());
     }
 
     /** Returns the cluster of a host. Hosts are assigned round-robin, so adjacent hosts are in different clusters. */
     int clusterOf(int host) {
-        return host % clusters;
+        return host % scenario.clusters;
     }
 
     /** Returns whether the nodes send datagrams at all. */
     boolean usesUdp() {
-        return transport.mode() != TransportMode.TCP;
+        return scenario.transport.mode() != TransportMode.TCP;
     }
 
     /** Gives host {@code host} the name of {@code original}. */

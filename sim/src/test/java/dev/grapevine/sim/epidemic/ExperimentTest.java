@@ -73,7 +73,7 @@ class ExperimentTest {
                 RunResult[] results = {
                     BlockRounds.run(epidemic, 1, run, workers, 1.0 / 8, Experiment.Progress.NONE),
                     BlockRounds.run(epidemic, 2, run, workers, 0, Experiment.Progress.NONE),
-                    DirectRounds.run(epidemic, 3, run)
+                    DirectRounds.run(epidemic, 3, run, null)
                 };
                 for (int engine = 0; engine < results.length; engine++) {
                     RunResult outcome = results[engine];

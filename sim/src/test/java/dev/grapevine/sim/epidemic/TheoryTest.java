@@ -9,10 +9,11 @@ class TheoryTest {
     @Test
     void onlyAdjustedReferencesHaveADifferentExpectedValue() {
         var adjusted = Theory.references().stream()
-                .filter(Theory.Reference::isAdjusted)
+                .filter(reference -> !reference.note().isEmpty())
                 .toList();
         assertThat(adjusted).isNotEmpty().allMatch(reference -> reference.expected() != reference.value());
-        assertThat(Theory.references().stream().filter(reference -> !reference.isAdjusted()))
+        assertThat(Theory.references().stream()
+                        .filter(reference -> reference.note().isEmpty()))
                 .allMatch(reference -> reference.expected() == reference.value());
     }
 
