@@ -27,7 +27,7 @@ public record Block(Header header, List<Transaction> transactions) {
      * @throws IllegalArgumentException if the bytes are not a valid block
      */
     public static Block of(byte[] bytes) {
-        return read(new Reader(bytes, bytes.length));
+        return read(new Reader(bytes));
     }
 
     static Block read(Reader in) {

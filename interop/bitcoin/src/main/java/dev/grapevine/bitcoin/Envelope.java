@@ -81,7 +81,7 @@ final class Envelope {
     }
 
     private void begin() {
-        Reader in = new Reader(header, HEADER_BYTES);
+        Reader in = new Reader(header);
         int magic = Integer.reverseBytes(in.i32());
         if (magic != network.magic()) throw stream("it is on another network: magic " + Integer.toHexString(magic));
         byte[] name = in.bytes(12);
@@ -108,12 +108,10 @@ final class Envelope {
             if (skipReason.isEmpty()) return new Message.Raw(command, read);
             throw message(command + ": " + skipReason);
         }
-        int checksum = (int) Hash.of(length == read.length ? read : Arrays.copyOf(read, length))
-                .w0();
-        if (checksum != new Reader(Arrays.copyOfRange(header, 20, 24), 4).i32())
-            throw message(command + ": bad checksum");
+        int checksum = (int) Hash.of(read).w0();
+        if (checksum != new Reader(Arrays.copyOfRange(header, 20, 24)).i32()) throw message(command + ": bad checksum");
         try {
-            return Codec.read(command, new Reader(read, length));
+            return Codec.read(command, new Reader(read));
         } catch (MalformedMessageException e) {
             throw message(command + ": " + e.getMessage());
         }

@@ -11,12 +11,11 @@ import java.util.function.Function;
 /** Reads the fields of one message. Every length is checked against the remaining bytes before allocating. */
 final class Reader {
     private final byte[] bytes;
-    private final int end;
+
     private int position;
 
-    Reader(byte[] bytes, int end) {
+    Reader(byte[] bytes) {
         this.bytes = bytes;
-        this.end = end;
     }
 
     int position() {
@@ -24,12 +23,12 @@ final class Reader {
     }
 
     int remaining() {
-        return end - position;
+        return bytes.length - position;
     }
 
     /** Skips {@code count} bytes and returns their start offset. */
     int skip(long count) {
-        if (count < 0 || count > end - position) throw message("truncated");
+        if (count < 0 || count > remaining()) throw message("truncated");
         int from = position;
         position += (int) count;
         return from;
@@ -47,7 +46,7 @@ final class Reader {
 
     /** Returns the byte {@code ahead} of the position, or -1 past the end. */
     int peek(int ahead) {
-        return position + ahead < end ? bytes[position + ahead] & 0xFF : -1;
+        return position + ahead < bytes.length ? bytes[position + ahead] & 0xFF : -1;
     }
 
     int u8() {

@@ -69,7 +69,7 @@ public final class Transaction {
      * @throws IllegalArgumentException unless the bytes are exactly one transaction
      */
     public static Transaction of(byte[] bytes) {
-        Reader in = new Reader(bytes, bytes.length);
+        Reader in = new Reader(bytes);
         Transaction transaction = read(in);
         if (in.remaining() > 0) throw message(in.remaining() + " bytes follow the transaction");
         return transaction;

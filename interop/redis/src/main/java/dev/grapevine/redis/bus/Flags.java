@@ -21,9 +21,6 @@ public final class Flags {
     /** A replica that must not fail over automatically. */
     public static final int NOFAILOVER = 0x0200;
 
-    /** The flags that may appear in a gossip entry. */
-    static final int GOSSIPED = MASTER | REPLICA | PFAIL | FAIL | MIGRATE_TO | NOFAILOVER;
-
     private static final String[] WORDS = {
         "myself", "master", "slave", "fail?", "fail", "handshake", "noaddr", "nofailover"
     };

@@ -71,10 +71,7 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
      */
     static final class Parser {
         private final List<NodeState> nodes = new ArrayList<>();
-        private boolean headerRead;
-        private boolean join;
-        private int nodeCount;
-        private int userStateBytes;
+        private @Nullable Header header;
         private int consumed;
 
         /**
@@ -90,9 +87,9 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
             for (int remaining = maxNodes; remaining > 0; remaining--) {
                 MsgPackReader in = new MsgPackReader(buffer.slice(start + consumed, buffer.limit() - start - consumed));
                 try {
-                    if (!headerRead) readHeader(in);
-                    else if (nodes.size() < nodeCount) nodes.add(readNode(in));
-                    else return new PushPull(join, nodes, in.raw(userStateBytes));
+                    if (header == null) header = readHeader(in);
+                    else if (nodes.size() < header.nodes) nodes.add(readNode(in));
+                    else return new PushPull(header.join, nodes, in.raw((int) header.userStateLen));
                 } catch (MalformedMessageException e) {
                     if (!e.isTruncated()) throw e;
                     throw MalformedMessageException.truncated(consumed + e.offset(), consumed + e.neededBytes());
@@ -102,17 +99,14 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
             return null;
         }
 
-        private void readHeader(MsgPackReader in) {
+        private static Header readHeader(MsgPackReader in) {
             Header header = RecordCodec.read(Header.class, in);
             long count = header.nodes;
             long bytes = header.userStateLen;
             if (count < 0 || count > MAX_NODES) throw new MalformedMessageException("invalid node count " + count, 0);
             if (bytes < 0 || bytes > MAX_USER_STATE_BYTES)
                 throw new MalformedMessageException("invalid user state length " + bytes, 0);
-            join = header.join;
-            nodeCount = (int) count;
-            userStateBytes = (int) bytes;
-            headerRead = true;
+            return header;
         }
 
         private static NodeState readNode(MsgPackReader in) {

@@ -5,6 +5,7 @@ import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.msgpack.Signed;
 import dev.grapevine.serf.types.Bytes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -103,21 +104,18 @@ public final class StreamCodec {
     }
 
     static byte[] header(int encryptedSize) {
-        return new byte[] {
-            Message.ENCRYPT,
-            (byte) (encryptedSize >>> 24),
-            (byte) (encryptedSize >>> 16),
-            (byte) (encryptedSize >>> 8),
-            (byte) encryptedSize
-        };
+        return ByteBuffer.allocate(5)
+                .put((byte) Message.ENCRYPT)
+                .putInt(encryptedSize)
+                .array();
     }
 
     /** Returns the additional authenticated data: the five header bytes and the label, in both directions. */
     byte[] aad(byte[] header) {
-        byte[] aad =
-                java.util.Arrays.copyOf(header, header.length + wire.label().size());
-        System.arraycopy(
-                wire.label().array(), 0, aad, header.length, wire.label().size());
-        return aad;
+        byte[] label = wire.label().array();
+        return ByteBuffer.allocate(header.length + label.length)
+                .put(header)
+                .put(label)
+                .array();
     }
 }
