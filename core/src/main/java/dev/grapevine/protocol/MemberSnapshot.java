@@ -20,23 +20,7 @@ public final class MemberSnapshot {
      * @param before null if it was added
      * @param after null if it was removed
      */
-    public record Change(@Nullable Member before, @Nullable Member after) {
-        /** Returns whether a process has become live: it joined, restarted or returned. */
-        public boolean isArrival() {
-            return isLiveOnlyIn(after, before);
-        }
-
-        /** Returns whether a live process has failed or ended. */
-        public boolean isDeparture() {
-            return isLiveOnlyIn(before, after);
-        }
-
-        private static boolean isLiveOnlyIn(@Nullable Member member, @Nullable Member other) {
-            return member != null
-                    && member.isLive()
-                    && (other == null || !other.isLive() || other.generation() != member.generation());
-        }
-    }
+    public record Change(@Nullable Member before, @Nullable Member after) {}
 
     public static final MemberSnapshot EMPTY = new MemberSnapshot(new Member[0], "");
 

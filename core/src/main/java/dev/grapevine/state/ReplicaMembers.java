@@ -135,16 +135,10 @@ final class ReplicaMembers {
 
     /** Returns the names of the failed members. */
     List<String> unreachable() {
-
         return byName.asList().stream()
                 .filter(member -> !member.isLive())
                 .map(Member::name)
                 .toList();
-    }
-
-    /** Returns all members, failed ones included, ascending by name. */
-    List<Member> all() {
-        return byName.asList();
     }
 
     /** Returns the current records of the live members, in the order of the {@link #liveView}. */

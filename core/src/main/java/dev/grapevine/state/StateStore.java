@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  * includes those of all effects that were performed. Everything else belongs to the machine's thread.
  */
 public final class StateStore {
-
     private static final int MAX_DESCRIBED_KEYS = 10;
     /** Up to this many entries can be indexed within one pass of the event loop. */
     private static final int MAX_UNINDEXED = 1 << 14;
@@ -158,11 +157,6 @@ public final class StateStore {
         return visible.get(key);
     }
 
-    /** Returns the total size of all values. It is slow: for inspection. */
-    long valueBytes() {
-        return entries().values().stream().mapToLong(Entry::valueBytes).sum();
-    }
-
     /** Returns the key whose merged entry has this id; null if there is none. */
     @Nullable
     StateKey keyOfId(long id) {
@@ -233,7 +227,6 @@ public final class StateStore {
             Value value,
             long timestamp,
             long deadlineMillis) {
-
         long version = nextVersion(localOrigin);
         return write(localOrigin, key, entry -> {
             long later = timestamp == 0

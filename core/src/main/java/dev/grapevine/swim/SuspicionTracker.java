@@ -392,13 +392,6 @@ final class SuspicionTracker {
                 .withProbes(report.confirmers(), observations, report.localHealth());
     }
 
-    /** Returns the evidence from this node's own probes of a member. */
-    Evidence evidence(MemberState state, List<Observation> observations, String reason) {
-        return memberUpdates
-                .evidence(state.member, context.selfName(), null, 0, reason)
-                .withProbes(List.of(), observations, context.health.score());
-    }
-
     private Evidence evidence(
             MemberState state, Suspicion suspicion, @Nullable Address receivedFrom, int hops, String reason) {
         return memberUpdates

@@ -84,7 +84,7 @@ class PurgeTest {
         assertThat(sharedUpdates(cluster))
                 .isEqualTo(writerRestarts ? List.of(2L, 0L, 0L, 0L, 0L) : List.of(0L, 0L, 0L, 4L, 0L));
         for (StateReplica node : cluster.nodes) {
-            assertThat(node.store().valueBytes()).isZero();
+            assertThat(Stores.valueBytes(node.store())).isZero();
             assertThat(node.store().visible.deadlines.isEmpty()).isTrue();
         }
 

@@ -21,7 +21,7 @@ class SiblingLimitTest {
         for (int node = 0; node < 20; node++) cluster.put(node, LWW, new byte[100_000]);
         assertThat(cluster.runUntilConverged(5 * SECOND)).isPositive();
         for (StateReplica node : cluster.nodes)
-            assertThat(node.store().valueBytes()).isEqualTo(100_000);
+            assertThat(Stores.valueBytes(node.store())).isEqualTo(100_000);
     }
 
     @Test
@@ -43,7 +43,7 @@ class SiblingLimitTest {
         StateCluster cluster = cluster(3);
         for (int node = 0; node < 3; node++) cluster.put(node, MULTI, new byte[3_000_000 + node]);
         assertThat(cluster.runUntilConverged(5 * SECOND)).isPositive();
-        assertThat(cluster.nodes[2].store().valueBytes()).isEqualTo(6_000_001);
+        assertThat(Stores.valueBytes(cluster.nodes[2].store())).isEqualTo(6_000_001);
         assertThat(cluster.published.stream().filter(StateEvent.SiblingsDropped.class::isInstance))
                 .isNotEmpty();
 

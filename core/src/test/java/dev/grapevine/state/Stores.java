@@ -143,4 +143,9 @@ final class Stores {
         if (!type.isRecord() && type.getSuperclass() != Object.class) fields.addAll(fields(type.getSuperclass()));
         return fields;
     }
+
+    /** Returns the total size of all values. */
+    static long valueBytes(StateStore store) {
+        return store.entries().values().stream().mapToLong(Entry::valueBytes).sum();
+    }
 }

@@ -43,11 +43,6 @@ public record TransportSettings(
         return new TransportSettings(mode, bytes, encryption, tls);
     }
 
-    /** Returns a copy with a different {@link #encryption}. */
-    public TransportSettings withEncryption(EncryptionMode encryption) {
-        return new TransportSettings(mode, maxPacketBytes, encryption, tls);
-    }
-
     /** Returns a copy with a different {@link #tls}. */
     public TransportSettings withTls(@Nullable Admission tls) {
         return new TransportSettings(mode, maxPacketBytes, encryption, tls);

@@ -104,7 +104,8 @@ final class TransportNet {
 
         private Node(Member self, @Nullable EncryptionKeys keys, EncryptionMode mode) {
             this.self = self;
-            TransportSettings settings = TransportSettings.DEFAULT.withEncryption(mode);
+            TransportSettings settings = new TransportSettings(
+                    TransportSettings.DEFAULT.mode(), TransportSettings.DEFAULT.maxPacketBytes(), mode, null);
             var config = new Transport.Config(
                     "test",
                     keys,
