@@ -3,10 +3,10 @@ package dev.grapevine.coordination;
 import dev.grapevine.Metric;
 import dev.grapevine.coordination.engine.Charge;
 import dev.grapevine.coordination.engine.ChargeResult;
+import dev.grapevine.wire.Hash;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -76,15 +76,11 @@ public final class RateLimiter {
 
     /** Keys often come from clients, who must not find one that shares the bucket of another. */
     private long hash(String key) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(prefix);
-            return ByteBuffer.wrap(digest.digest(
-                            Objects.requireNonNull(key, "key must not be null").getBytes(StandardCharsets.UTF_8)))
-                    .getLong();
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JDK has SHA-256", e);
-        }
+        Objects.requireNonNull(key, "key must not be null");
+        MessageDigest digest = Hash.sha256();
+        digest.update(prefix);
+        return ByteBuffer.wrap(digest.digest(key.getBytes(StandardCharsets.UTF_8)))
+                .getLong();
     }
 
     private Decision decide(ChargeResult result) {

@@ -125,13 +125,8 @@ final class DeltaPuller {
         return isStream || offered.hasNewsFor(context.store.logs.get(origin));
     }
 
-    private long versionOf(long origin) {
-        OriginLog log = context.store.logs.get(origin);
-        return log == null ? 0 : log.maxVersion;
-    }
-
     private void pull(Address peer, Source source) {
-        source.origins.forEach((origin, wanted) -> wanted.askedVersion = versionOf(origin));
+        source.origins.forEach((origin, wanted) -> wanted.askedVersion = context.versionOf(origin));
         lastPullId = lastPullId % Pull.MAX_ID + 1;
         source.pullId = lastPullId;
         source.sentNanos = context.nowNanos;
@@ -143,7 +138,7 @@ final class DeltaPuller {
         List<OriginVersion> versions = new ArrayList<>(source.origins.size());
         for (long origin : source.origins.keySet()) {
             OriginLog log = context.store.logs.get(origin);
-            versions.add(new OriginVersion(origin, versionOf(origin), log != null && log.mayHaveGap() ? 1 : 0));
+            versions.add(new OriginVersion(origin, context.versionOf(origin), log != null && log.mayHaveGap() ? 1 : 0));
         }
         outbox.sendBulk(peer, new Pull(source.pullId, maxBytes, context.sharedOrigin.hash(), versions), true);
         scheduleCheck(peer, source);
@@ -196,7 +191,7 @@ final class DeltaPuller {
         boolean hasAdvanced = false;
         for (long origin : List.copyOf(source.origins.keySet())) {
             Wanted wanted = source.origins.get(origin);
-            if (wanted == null || wanted.askedVersion < 0 || versionOf(origin) <= wanted.askedVersion) continue;
+            if (wanted == null || wanted.askedVersion < 0 || context.versionOf(origin) <= wanted.askedVersion) continue;
             hasAdvanced = true;
             wanted.advancedNanos = context.nowNanos;
             source.origins.putLast(origin, wanted);

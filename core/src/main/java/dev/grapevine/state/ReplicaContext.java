@@ -79,6 +79,12 @@ final class ReplicaContext {
         return origin == sharedOrigin.hash() || origin == nodeStateOrigin.hash();
     }
 
+    /** Returns the highest version that the store has of an origin; 0 if it has none. */
+    long versionOf(long origin) {
+        OriginLog log = store.logs.get(origin);
+        return log == null ? 0 : log.maxVersion;
+    }
+
     /** Returns the address of a member of the view, wrapping around. It may change while the view stays the same. */
     Address addressOf(int index) {
         return Objects.requireNonNull(members.get(view.names().get(index % view.size())))

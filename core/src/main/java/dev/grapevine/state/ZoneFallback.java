@@ -37,12 +37,12 @@ final class ZoneFallback {
         if (!context.node().isInOtherZone(peer)
                 || context.node().sampleZonePeers(1).isEmpty()) return true;
         Deferred known = deferred.get(origin);
-        if (known != null && known.version == versionOf(origin)) return known.isAdmitted;
+        if (known != null && known.version == context.versionOf(origin)) return known.isAdmitted;
         if (deferred.size() >= MAX_ORIGINS) return false; // anti-entropy offers it again
         long intervalNanos = context.settings.intervalNanos();
         put(
                 origin,
-                new Deferred(peer, versionOf(origin), false),
+                new Deferred(peer, context.versionOf(origin), false),
                 context.random.nextLong(MIN_INTERVALS * intervalNanos, MAX_INTERVALS * intervalNanos));
 
         return false;
@@ -58,7 +58,7 @@ final class ZoneFallback {
     void tick(LongPredicate isPulling) {
         for (Long origin; (origin = timers.pollDue(context.nowNanos)) != null; ) {
             Deferred due = Objects.requireNonNull(deferred.remove(origin));
-            if (due.isAdmitted || due.version != versionOf(origin) || isPulling.test(origin)) continue;
+            if (due.isAdmitted || due.version != context.versionOf(origin) || isPulling.test(origin)) continue;
             put(
                     origin,
                     new Deferred(due.peer, due.version, true),
@@ -68,10 +68,5 @@ final class ZoneFallback {
                     new StateMessage.Request(List.of(new StateMessage.OriginVersion(origin, due.version, 0))));
         }
         context.schedule(ReplicaContext.Timer.CROSS_ZONES, timers.nextDeadlineNanos());
-    }
-
-    private long versionOf(long origin) {
-        OriginLog log = context.store.logs.get(origin);
-        return log == null ? 0 : log.maxVersion;
     }
 }

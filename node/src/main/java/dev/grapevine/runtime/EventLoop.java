@@ -137,7 +137,7 @@ public final class EventLoop implements AutoCloseable {
         EventDispatcher mailbox = new EventDispatcher(this, settings, listener, executor, counters);
         ChangeNotifier signal = new ChangeNotifier();
         MachineRunner runner = new MachineRunner(this, machine, sockets, settings, counters, mailbox, observer, signal);
-        SocketDriver driver = new SocketDriver(this, runner, settings, counters, sockets.address(), signal);
+        SocketDriver driver = new SocketDriver(runner, sockets.address(), signal);
         if (!submit(() -> add(driver))) throw settings.closed();
         return driver;
     }
@@ -229,7 +229,6 @@ public final class EventLoop implements AutoCloseable {
     }
 
     SelectionKey register(SelectableChannel channel, int operations, LoopHandler target) throws IOException {
-
         return channel.register(selector, operations, new Attachment(target));
     }
 

@@ -202,7 +202,7 @@ final class MachineRunner implements LoopHandler {
         loop.defer(() -> deliver(input));
     }
 
-    /** Publishes an event that does not come from the machine. */
+    /** Publishes an event of the machine or of its driver. */
     void publish(Event event) {
         if (observer.wants(event)) dispatcher.put(event);
     }
@@ -294,9 +294,7 @@ final class MachineRunner implements LoopHandler {
                 Connection connection = tcp.find(stream);
                 if (connection != null) connection.close();
             }
-            case Effect.Publish(Event event) -> {
-                if (observer.wants(event)) dispatcher.put(event);
-            }
+            case Effect.Publish(Event event) -> publish(event);
             case Effect.Complete(long id, Object result) -> {
                 observer.beforeCompletion();
                 complete(pendingCommands.remove(id), result);

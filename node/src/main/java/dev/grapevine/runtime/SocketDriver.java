@@ -40,17 +40,11 @@ public final class SocketDriver implements Driver {
     private final Set<CompletableFuture<Void>> delays = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable EventLoopPool> pool = new AtomicReference<>();
 
-    SocketDriver(
-            EventLoop loop,
-            MachineRunner runner,
-            DriverSettings settings,
-            CounterArray counters,
-            Address address,
-            ChangeNotifier signal) {
-        this.loop = loop;
+    SocketDriver(MachineRunner runner, Address address, ChangeNotifier signal) {
+        this.loop = runner.loop();
         this.runner = runner;
-        this.settings = settings;
-        this.counters = counters;
+        this.settings = runner.settings();
+        this.counters = runner.counters();
         this.address = address;
         this.signal = signal;
     }

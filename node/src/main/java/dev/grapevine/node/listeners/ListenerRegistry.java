@@ -112,7 +112,6 @@ public final class ListenerRegistry implements NodeHealth.Check {
     }
 
     private Subscription add(String topic, Subscriber subscriber) {
-
         subscribedTopics.add(topic);
         synchronized (this) {
             byTopic.computeIfAbsent(topic, absent -> new ArrayList<>(1)).add(subscriber);
@@ -186,9 +185,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
         this.driver = driver;
         startupEvents.clear();
         subscribedTopics.open(driver);
-        for (Subscriber subscriber : subscribers) subscriber.queue().open(driver.listenerExecutor());
-        for (List<Subscriber> all : byTopic.values())
-            for (Subscriber subscriber : all) subscriber.queue().open(driver.listenerExecutor());
+        for (Subscriber subscriber : allSubscribers()) subscriber.queue().open(driver.listenerExecutor());
     }
 
     /** Queues an event for the listeners that want it. Never blocks or calls a listener. */
@@ -230,12 +227,8 @@ public final class ListenerRegistry implements NodeHealth.Check {
     @Override
     public void onSecond() {
         drops.onSecond();
-        List<Subscriber> all = new ArrayList<>(subscribers);
-        synchronized (this) {
-            byTopic.values().forEach(all::addAll);
-        }
         List<Reason> found = new ArrayList<>();
-        for (Subscriber subscriber : all)
+        for (Subscriber subscriber : allSubscribers())
             if (subscriber.queue().countIdleSecond() >= HealthMonitor.STALL_SECONDS)
                 found.add(
                         reason(subscriber, Kind.TOPIC_STALLED, "does not return, or its executor has no free thread"));
@@ -262,12 +255,14 @@ public final class ListenerRegistry implements NodeHealth.Check {
     }
 
     public long queuedBytes() {
-        List<Subscriber> all = new ArrayList<>(subscribers);
-        synchronized (this) {
-            byTopic.values().forEach(all::addAll);
-        }
-        return all.stream()
+        return allSubscribers().stream()
                 .mapToLong(subscriber -> subscriber.queue().queuedBytes())
                 .sum();
+    }
+
+    private synchronized List<Subscriber> allSubscribers() {
+        List<Subscriber> all = new ArrayList<>(subscribers);
+        byTopic.values().forEach(all::addAll);
+        return all;
     }
 }

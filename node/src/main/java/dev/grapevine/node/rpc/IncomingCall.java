@@ -2,7 +2,6 @@ package dev.grapevine.node.rpc;
 
 import dev.grapevine.RejectedException;
 import dev.grapevine.Request;
-import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.node.metrics.LocalMeters;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class IncomingCall {
     private static final int MAX_ERROR_CHARS = 10_000;
 
-    private final RequestReceived received;
+    final RequestReceived received; // nothing else reads its payload
     private final Driver driver;
     private final AtomicBoolean responded = new AtomicBoolean();
     private final CompletableFuture<RpcStatus> ended; // with the response, or at the deadline
@@ -40,34 +39,19 @@ final class IncomingCall {
         ended = driver.promise();
     }
 
-    String sender() {
-        return received.sender();
-    }
-
     /** Returns the ring key; null if the request was addressed to this member by name. */
     @Nullable
     String key() {
         return received.key().isEmpty() ? null : received.key();
     }
 
-    @Nullable
-    PeerIdentity identity() {
-        return received.identity();
-    }
-
-    /** Returns bytes that nothing else reads. */
-    byte[] payload() {
-        return received.payload();
-    }
-
-    byte[] headers() {
-        return received.headers();
-    }
-
     /** Calls a handler in a span, which ends once it has returned and the request has ended. */
     void trace(Spans spans, Consumer<IncomingCall> handler) {
-        Tracing.Span span =
-                spans.start(Operation.Kind.RPC_SERVER, received.handler(), Map.of(Spans.PEER, sender()), headers());
+        Tracing.Span span = spans.start(
+                Operation.Kind.RPC_SERVER,
+                received.handler(),
+                Map.of(Spans.PEER, received.sender()),
+                received.headers());
         Tracing.Scope scope = span.activate();
         try (scope) {
             handler.accept(this);
@@ -104,7 +88,7 @@ final class IncomingCall {
 
     private CompletableFuture<Void> cannotRespond(RejectionReason reason, String why) {
         return driver.failed(
-                new RejectedException(reason, "cannot respond to the request from " + sender() + ": " + why));
+                new RejectedException(reason, "cannot respond to the request from " + received.sender() + ": " + why));
     }
 
     /** Runs an action, which must not block, once the response is sent or the deadline has passed. */

@@ -19,18 +19,18 @@ final class LocalRequest<Q, R> implements Request<Q, R> {
     /** @throws DecodingException if the codec rejects the request */
     LocalRequest(IncomingCall call, CheckedCodec<Q> requests, CheckedCodec<R> responses) {
         this.call = call;
-        this.value = requests.decode(call.payload(), call.key(), call::sender);
+        this.value = requests.decode(call.received.payload(), call.key(), call.received::sender);
         this.responses = responses;
     }
 
     @Override
     public String sender() {
-        return call.sender();
+        return call.received.sender();
     }
 
     @Override
     public Optional<PeerIdentity> identity() {
-        return Optional.ofNullable(call.identity());
+        return Optional.ofNullable(call.received.identity());
     }
 
     @Override
@@ -40,7 +40,7 @@ final class LocalRequest<Q, R> implements Request<Q, R> {
 
     @Override
     public Map<String, String> headers() {
-        return Headers.decode(call.headers());
+        return Headers.decode(call.received.headers());
     }
 
     @Override

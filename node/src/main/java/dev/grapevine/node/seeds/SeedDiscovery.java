@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Joins a node's seeds, runs its seed providers, and gives the machine the union of their answers. Thread-safe. */
-public final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
+public final class SeedDiscovery implements NodeHealth.Check {
     private static final long DEREGISTER_TIMEOUT_SECONDS = 2;
 
     private final String cluster;
@@ -178,8 +178,7 @@ public final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
             log.warn("{}: a seed provider did not deregister the node within {} s", name, DEREGISTER_TIMEOUT_SECONDS);
     }
 
-    @Override
-    public synchronized void onAnswer() {
+    synchronized void onAnswer() {
         SortedSet<String> union = new TreeSet<>();
         SortedSet<String> ready = new TreeSet<>();
         SortedSet<String> running = new TreeSet<>();
@@ -209,24 +208,22 @@ public final class SeedDiscovery implements SeedPoller.Host, NodeHealth.Check {
         submitted = command;
     }
 
-    @Override
-    public SeedProvider.Context context(Duration interval) {
+    SeedProvider.Context context(Duration interval) {
         return driver.read(() -> new SeedProvider.Context(
                 cluster, name, machine.membership().self().address(), interval, machine.isInSync() && !isUnready));
     }
 
-    @Override
-    public int liveMembers() {
+    int liveMembers() {
         return members.live();
     }
 
-    @Override
-    public boolean needsPorts() {
+    boolean needsPorts() {
         return needsPorts;
     }
 
-    @Override
-    public @Nullable Thread spawn(Runnable task) {
+    /** Runs a task that may block. Returns its thread; null in a simulation. */
+    @Nullable
+    Thread spawn(Runnable task) {
         return blocking.spawn("seed-provider", task);
     }
 

@@ -23,22 +23,6 @@ import org.slf4j.Logger;
 
 /** Polls one {@link SeedProvider}, on the driver's clock. Thread-safe. */
 final class SeedPoller {
-    /** What a poller needs from its node. */
-    interface Host {
-        Context context(Duration interval);
-
-        int liveMembers();
-
-        /** Returns whether a seed must name its port, because the node's own is ephemeral. */
-        boolean needsPorts();
-
-        /** Runs a task that may block. Returns its thread; null in a simulation. */
-        @Nullable
-        Thread spawn(Runnable task);
-
-        void onAnswer();
-    }
-
     private static final String NO_SEEDS = "lists no seeds";
     private static final long TIMEOUT_SECONDS = 10;
     private static final long FIRST_PAUSE_NANOS = 500_000_000;
@@ -56,7 +40,7 @@ final class SeedPoller {
     private final String description;
     private final long intervalNanos;
     private final Driver driver;
-    private final Host host;
+    private final SeedDiscovery discovery;
     private final LocalMeters meters;
     private final Logger log;
     private final List<CompletableFuture<Void>> calls = new ArrayList<>(); // guarded by this, like those below
@@ -72,14 +56,20 @@ final class SeedPoller {
     private volatile long failingUntilNanos;
     private volatile @Nullable String problem = "has not answered yet";
 
-    SeedPoller(SeedProvider provider, String nodeName, Driver driver, Host host, LocalMeters meters, Logger log) {
+    SeedPoller(
+            SeedProvider provider,
+            String nodeName,
+            Driver driver,
+            SeedDiscovery discovery,
+            LocalMeters meters,
+            Logger log) {
         this.provider = provider;
         this.nodeName = nodeName;
         this.description = "the seed provider " + provider.toString().replaceFirst("\\$\\$Lambda.*", "");
         this.intervalNanos =
                 Math.min(TimeUnit.NANOSECONDS.convert(provider.pollInterval()), Long.MAX_VALUE / (4 * MAX_INTERVALS));
         this.driver = driver;
-        this.host = host;
+        this.discovery = discovery;
         this.meters = meters;
         this.log = log;
     }
@@ -104,7 +94,7 @@ final class SeedPoller {
         if (last == null
                 || last.coverage() == SeedProvider.Coverage.SAMPLE
                 || !isCurrent
-                || host.liveMembers() > EARLY_POLLS_PER_INTERVAL) return;
+                || discovery.liveMembers() > EARLY_POLLS_PER_INTERVAL) return;
         isPollDue = true;
         if (pause != null)
             pause.completeOnTimeout(null, intervalNanos / EARLY_POLLS_PER_INTERVAL, TimeUnit.NANOSECONDS);
@@ -125,7 +115,7 @@ final class SeedPoller {
 
     void poll() {
         int intervals = intervals();
-        Context context = host.context(Duration.ofNanos(intervals * intervalNanos));
+        Context context = discovery.context(Duration.ofNanos(intervals * intervalNanos));
         CompletableFuture<Listing> answer = driver.promise();
         CompletableFuture<Void> returned = new CompletableFuture<>();
         boolean mayCall;
@@ -138,7 +128,7 @@ final class SeedPoller {
             isPollDue = false;
         }
         long startNanos = meters.start();
-        Thread thread = mayCall ? host.spawn(() -> call(context, answer, returned)) : null;
+        Thread thread = mayCall ? discovery.spawn(() -> call(context, answer, returned)) : null;
         answer.copy()
                 .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .whenCompleteAsync(
@@ -152,7 +142,7 @@ final class SeedPoller {
                             if (isLate) report("did not answer within " + TIMEOUT_SECONDS + " s");
                             else if (error != null) report("failed: " + BlockingCalls.describe(error.getCause()));
                             else onAnswer(found);
-                            host.onAnswer();
+                            discovery.onAnswer();
                             meters.stop(
                                     Metric.SEED_POLLS,
                                     startNanos,
@@ -181,7 +171,7 @@ final class SeedPoller {
                 if (error == null) error = malformed.getMessage();
             }
         }
-        if (host.needsPorts() && valid.removeIf(seed -> !SeedParser.hasPort(seed)))
+        if (discovery.needsPorts() && valid.removeIf(seed -> !SeedParser.hasPort(seed)))
             error = "seed without a port, which it needs since this node binds an ephemeral port";
         isCurrent = error == null || !valid.isEmpty();
         if (isCurrent)
@@ -214,7 +204,7 @@ final class SeedPoller {
     }
 
     private int intervals() {
-        return Math.clamp(Math.ceilDiv(host.liveMembers(), MEMBERS_PER_INTERVAL), 1, MAX_INTERVALS);
+        return Math.clamp(Math.ceilDiv(discovery.liveMembers(), MEMBERS_PER_INTERVAL), 1, MAX_INTERVALS);
     }
 
     /** Waits one interval at a time, so that a node that loses its large cluster polls again soon. */
@@ -232,7 +222,7 @@ final class SeedPoller {
 
     private synchronized long nextPauseNanos() {
         long nanos = isPollDue ? intervalNanos / EARLY_POLLS_PER_INTERVAL : intervalNanos;
-        if (host.liveMembers() <= 1) nanos = Backoff.delay(FIRST_PAUSE_NANOS, polls++ / 2, nanos);
+        if (discovery.liveMembers() <= 1) nanos = Backoff.delay(FIRST_PAUSE_NANOS, polls++ / 2, nanos);
         // Jitter spreads the polls of nodes that start together. It comes from the name, so that simulations repeat.
         return nanos - nanos / 1024 * (nodeName.hashCode() * 0x9E3779B9 >>> 24);
     }
@@ -248,7 +238,7 @@ final class SeedPoller {
         if (context == null) return CompletableFuture.completedFuture(null);
         CompletableFuture<Void> done = new CompletableFuture<>();
         CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-                .thenRun(() -> host.spawn(() -> {
+                .thenRun(() -> discovery.spawn(() -> {
                     try {
                         provider.deregister(context);
                     } catch (Exception e) {
