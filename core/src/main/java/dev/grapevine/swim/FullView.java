@@ -9,36 +9,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps every member in the table. Updates are gossiped, and failures go through SWIM's suspicion mechanism. */
-final class FullView implements ViewStrategy {
-
+record FullView(
+        MembershipContext context,
+        MemberUpdates memberUpdates,
+        SuspicionTracker suspicions,
+        Prober prober,
+        AntiEntropy antiEntropy,
+        MemberAnnouncer announcer,
+        JoinHandler joinHandler)
+        implements ViewStrategy {
     // At a fanout of 3, about the retransmit limit of a small cluster. The receivers gossip it on.
     private static final int LEAVE_ROUNDS = 3;
-
-    private final MembershipContext context;
-    private final MemberUpdates memberUpdates;
-
-    private final SuspicionTracker suspicions;
-    private final Prober prober;
-    private final AntiEntropy antiEntropy;
-    private final MemberAnnouncer announcer;
-    private final JoinHandler joinHandler;
-
-    FullView(
-            MembershipContext context,
-            MemberUpdates memberUpdates,
-            SuspicionTracker suspicions,
-            AntiEntropy antiEntropy,
-            MemberAnnouncer announcer,
-            JoinHandler joinHandler) {
-        this.context = context;
-        this.memberUpdates = memberUpdates;
-
-        this.suspicions = suspicions;
-        this.prober = suspicions.prober;
-        this.antiEntropy = antiEntropy;
-        this.announcer = announcer;
-        this.joinHandler = joinHandler;
-    }
 
     @Override
     public void onMessage(ReturnAddress from, Message message, boolean leaving) {

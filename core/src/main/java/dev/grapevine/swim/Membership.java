@@ -130,7 +130,7 @@ public final class Membership {
         joinHandler = new JoinHandler(context, memberUpdates, prober, announcer);
         view = settings.partialView()
                 ? new PartialView(context, memberUpdates, seeds, prober, antiEntropy)
-                : new FullView(context, memberUpdates, suspicions, antiEntropy, announcer, joinHandler);
+                : new FullView(context, memberUpdates, suspicions, prober, antiEntropy, announcer, joinHandler);
         context.setView(view);
     }
 

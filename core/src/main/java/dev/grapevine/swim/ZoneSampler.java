@@ -10,14 +10,8 @@ import java.util.random.RandomGenerator;
  * Chooses gossip peers so that each zone hears from the others a few times per round, however large it is (hierarchical
  * gossip: van Renesse, Minsky, Hayden, Middleware 1998). A small zone cannot inform itself, so gossip to and from it stays uniform.
  */
-final class ZoneSampler {
+record ZoneSampler(MembershipContext context) {
     private static final int MEMBERS_THAT_MAY_CROSS = 2; // of a zone in one round, on average
-
-    private final MembershipContext context;
-
-    ZoneSampler(MembershipContext context) {
-        this.context = context;
-    }
 
     /** Returns whether the live members are in several zones. A partial view cannot tell. */
     boolean hasSeveral() {

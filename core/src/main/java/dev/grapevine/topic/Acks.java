@@ -7,19 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Acks received batches: by amount while they flow, and otherwise after a delay that lets them share an ack. */
-final class Acks {
+record Acks(TopicContext context, FlowControl flow) {
     // Fractions of the sender's windows, so that it never waits for the timer.
     private static final int BATCHES_PER_ACK = PeerLink.MAX_UNRELIABLE / 2;
     private static final int BYTES_PER_ACK = PeerLink.WINDOW_BYTES / 4;
     private static final int MAX_ENTRIES = 32; // per message, so that it fits a packet
-
-    private final TopicContext context;
-    private final FlowControl flow;
-
-    Acks(TopicContext context, FlowControl flow) {
-        this.context = context;
-        this.flow = flow;
-    }
 
     /** Notes a batch from a peer. Best-effort ones are acked only by amount, which is enough for backpressure. */
     void onReceived(PublisherLog log, Address from, Batch batch) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Requests a batch again if its copy omits a topic that this node needs: a subscription was newer than the sender knew, or the
  * sender has no more itself. It asks one member after the other, until the batch is complete or none is left.
  */
-final class Backfill {
+record Backfill(TopicContext context) {
     private static final int MAX_REQUESTS = 64; // at a time, per log
     private static final int MAX_REQUESTED_BYTES = PeerLink.WINDOW_BYTES / 2;
     private static final int RANDOM_SOURCES = 16;
@@ -33,12 +33,6 @@ final class Backfill {
         private Request(PublisherLog.Retained batch) {
             this.batch = batch;
         }
-    }
-
-    private final TopicContext context;
-
-    Backfill(TopicContext context) {
-        this.context = context;
     }
 
     /** Returns whether a batch lacks some of these topics and may still get them. If so, {@link #poll} returns it later. */

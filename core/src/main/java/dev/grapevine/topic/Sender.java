@@ -14,21 +14,13 @@ import java.util.List;
 import java.util.Map;
 
 /** Sends batches to peers by eager push, lazy announcement or on request, within each link's window, and retries. */
-final class Sender {
+record Sender(TopicContext context, GapRepair gapRepair) {
     // Smaller batches arrive often enough to show that a link is moving.
     private static final int SLOW_BATCH_BYTES = Messages.MAX_BATCH_BYTES + 1_024;
     private static final int MAX_ANNOUNCED = 64;
     private static final int CROSS_ZONE_DEFERRALS = 4; // lazy links between zones are backups, which wait anyway
     private static final int MAX_LAZY_RANGE = TopicMessage.MAX_ENTRIES / 4;
     private static final int MAX_SERVED = 256; // batches per request
-
-    private final TopicContext context;
-    private final GapRepair gapRepair;
-
-    Sender(TopicContext context, GapRepair gapRepair) {
-        this.context = context;
-        this.gapRepair = gapRepair;
-    }
 
     // ---- payloads
 

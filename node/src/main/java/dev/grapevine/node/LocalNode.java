@@ -34,7 +34,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.RejectionReason;
-import dev.grapevine.management.Management;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -120,11 +119,10 @@ final class LocalNode implements Grapevine {
     private final Topics topics;
     private final Rumors rumors;
     private final Suspension suspension;
-    private final Extensions extensions;
+    private final LocalExtensionHost extensionHost;
     private final GracefulLeave gracefulLeave;
     private final Readiness readiness;
     private final HealthMonitor health;
-    private final LocalManagement management;
     private final AtomicBoolean closing = new AtomicBoolean();
     private final Object servicesLock = new Object();
     private @Nullable LocalServiceRegistry services; // created on first use; guarded by servicesLock
@@ -188,16 +186,7 @@ final class LocalNode implements Grapevine {
 
         // Suspending and leaving.
         suspension = new Suspension(name, config.get(TRANSPORT), config.get(DRAIN_TIMEOUT), driver, resources);
-        extensions = new Extensions(
-                config,
-                driver,
-                members,
-                this::management,
-                spans,
-                rings,
-                router.health(),
-                suspension,
-                config.find(HEAP_BYTES).orElse(binding.heapBytes()));
+        Extensions extensions = new Extensions(driver);
         gracefulLeave = new GracefulLeave(
                 name,
                 driver,
@@ -220,7 +209,7 @@ final class LocalNode implements Grapevine {
         if (store != null) health.add(store);
         meters.add(new NodeMetrics(health, driver, listeners, tls, decodingFailures));
         meters.add(samples -> rings.addMetrics(meters.downMembers(), samples));
-        management = new LocalManagement(
+        LocalManagement management = new LocalManagement(
                 members,
                 health,
                 this::metrics,
@@ -234,6 +223,18 @@ final class LocalNode implements Grapevine {
                 keyring(),
                 config.keyringFile(),
                 config.get(ALLOW_MANAGEMENT_WRITES));
+        extensionHost = new LocalExtensionHost(
+                extensions,
+                driver,
+                members,
+                management,
+                spans,
+                rings,
+                router.health(),
+                suspension,
+                config.find(HEAP_BYTES).orElse(binding.heapBytes()),
+                config.arbiter != null,
+                !config.seeds().isEmpty() || !config.seedProviders.isEmpty());
         ManagementHandler requests =
                 new ManagementHandler(driver, management, machine.settings(), !config.get(DISABLE_INSPECTION));
 
@@ -266,10 +267,6 @@ final class LocalNode implements Grapevine {
         discovery.start();
         if (config.find(DATA_DIRECTORY).isPresent())
             LocalServiceRegistry.scheduleRestartCleanup(this::services, driver);
-    }
-
-    private Management management(String caller) {
-        return management.as(caller);
     }
 
     @Override
@@ -471,7 +468,9 @@ final class LocalNode implements Grapevine {
                 listeners,
                 name,
                 new CheckedCodec<>(requests, "query", name, decodingFailures),
-                new CheckedCodec<>(responses, "query response", name, decodingFailures));
+                new CheckedCodec<>(responses, "query response", name, decodingFailures),
+                Map.of(),
+                Duration.ZERO);
     }
 
     @Override
@@ -508,8 +507,8 @@ final class LocalNode implements Grapevine {
 
     @Override
     public <T> T unwrap(Class<T> type) {
-        if (!type.isInstance(extensions)) throw new IllegalArgumentException("a node has no " + type.getName());
-        return type.cast(extensions);
+        if (!type.isInstance(extensionHost)) throw new IllegalArgumentException("a node has no " + type.getName());
+        return type.cast(extensionHost);
     }
 
     @Override

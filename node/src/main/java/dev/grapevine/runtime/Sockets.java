@@ -14,22 +14,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The UDP socket and TCP listener of one machine. They are bound before the machine is created, since it needs its own
  * address. Ownership passes to the {@link SocketDriver}; until then, {@link #close} releases them.
+ *
+ * @param datagrams the UDP socket; null with {@link TransportMode#TCP}
+ * @param listener the TCP listener; null for {@link #none}
+ * @param address the bound address, with the actual port
  */
-public final class Sockets implements AutoCloseable {
+public record Sockets(
+        @Nullable DatagramChannel datagrams, @Nullable ServerSocketChannel listener, Address address)
+        implements AutoCloseable {
     // An ephemeral UDP port may be in use for TCP, in which case the bind is retried with another one.
     private static final int ATTEMPTS = 64;
     private static final int BACKLOG = 1_024;
     private static final int BUFFER_BYTES = 1 << 20; // the kernel may cap it
-
-    private final @Nullable DatagramChannel datagrams;
-    private final @Nullable ServerSocketChannel listener;
-    private final Address address;
-
-    private Sockets(@Nullable DatagramChannel datagrams, @Nullable ServerSocketChannel listener, Address address) {
-        this.datagrams = datagrams;
-        this.listener = listener;
-        this.address = address;
-    }
 
     /**
      * Binds UDP and TCP to the same port.
@@ -70,11 +66,6 @@ public final class Sockets implements AutoCloseable {
         }
     }
 
-    /** Returns the bound address, with the actual port. */
-    public Address address() {
-        return address;
-    }
-
     @Override
     public void close() throws IOException {
         try {
@@ -82,18 +73,6 @@ public final class Sockets implements AutoCloseable {
         } finally {
             if (listener != null) listener.close();
         }
-    }
-
-    /** Returns the UDP socket; null with {@link TransportMode#TCP}. */
-    @Nullable
-    DatagramChannel datagrams() {
-        return datagrams;
-    }
-
-    /** Returns the TCP listener; null for {@link #none}. */
-    @Nullable
-    ServerSocketChannel listener() {
-        return listener;
     }
 
     private static DatagramChannel datagrams(Address at, boolean allFamilies) throws IOException {

@@ -68,14 +68,14 @@ final class Channel {
 
     /** Handles a frame of this epoch, and returns the messages that are new. */
     List<GroupMessage> onFrame(Frame frame) {
-        if (frame.first > received || frame.received > acked + unacked.size()) return List.of();
-        if (frame.received > acked) unansweredSinceNanos = Long.MAX_VALUE;
+        if (frame.first() > received || frame.received() > acked + unacked.size()) return List.of();
+        if (frame.received() > acked) unansweredSinceNanos = Long.MAX_VALUE;
         failures = 0;
         retryNanos = 0;
-        for (; acked < frame.received; acked++) unacked.remove();
-        int known = (int) Math.min(received - frame.first, frame.messages.size());
-        received += frame.messages.size() - known;
-        return frame.messages.subList(known, frame.messages.size());
+        for (; acked < frame.received(); acked++) unacked.remove();
+        int known = (int) Math.min(received - frame.first(), frame.messages().size());
+        received += frame.messages().size() - known;
+        return frame.messages().subList(known, frame.messages().size());
     }
 
     /** Returns for how long the peer has acked nothing although it was asked to. */

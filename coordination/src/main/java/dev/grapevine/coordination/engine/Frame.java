@@ -6,8 +6,13 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 
-/** A batch of messages on a {@link Channel}, as the request or the response of an RPC. */
-public final class Frame implements Encodable {
+/**
+ * A batch of messages on a {@link Channel}, as the request or the response of an RPC.
+ *
+ * @param first the sequence number of the first message
+ * @param received how many messages the sender has from the receiver
+ */
+public record Frame(long epoch, long first, long received, List<GroupMessage> messages) implements Encodable {
     static final int MAX_MESSAGES = 512;
 
     /** The response of a node that is in another epoch. It also serves to decode frames. */
@@ -31,18 +36,6 @@ public final class Frame implements Encodable {
             new GroupMessage.ReadDone(0, new BitSet(), Clocks.NONE),
             new GroupMessage.HandedOver(new BitSet()),
             new GroupMessage.Unknown());
-
-    final long epoch;
-    final long first; // the sequence number of the first message
-    final long received; // how many messages the sender has from the receiver
-    final List<GroupMessage> messages;
-
-    Frame(long epoch, long first, long received, List<GroupMessage> messages) {
-        this.epoch = epoch;
-        this.first = first;
-        this.received = received;
-        this.messages = messages;
-    }
 
     @Override
     public Frame visitFields(Fields f) {

@@ -108,7 +108,7 @@ public final class GroupMachine {
 
     /** Handles a peer's RPC, and returns the response. */
     public Frame onRequest(String from, Frame request) {
-        if (request.epoch != group.view.epoch() || !group.isMember(from)) return Frame.NONE;
+        if (request.epoch() != group.view.epoch() || !group.isMember(from)) return Frame.NONE;
         Channel channel = group.channel(from);
         deliver(channel, request);
         return channel.frame(group.nowNanos);
@@ -117,15 +117,16 @@ public final class GroupMachine {
     /** Handles the end of an RPC; the response is {@link Frame#NONE} if it failed. */
     public void onResponse(String from, Frame request, Frame response) {
         Channel channel = group.channels.get(from);
-        if (channel == null || request.epoch != group.view.epoch()) return;
-        channel.onCallEnded(response.epoch == request.epoch && response.received > request.first, group.nowNanos);
-        if (response.epoch == request.epoch) deliver(channel, response);
+        if (channel == null || request.epoch() != group.view.epoch()) return;
+        channel.onCallEnded(
+                response.epoch() == request.epoch() && response.received() > request.first(), group.nowNanos);
+        if (response.epoch() == request.epoch()) deliver(channel, response);
     }
 
     private void deliver(Channel channel, Frame frame) {
         // A peer that keeps asking and never acks would fill the memory with responses.
         if (channel.unacked.size() > 4 * Group.MAX_REQUESTS)
-            frame = new Frame(frame.epoch, frame.first, frame.received, List.of());
+            frame = new Frame(frame.epoch(), frame.first(), frame.received(), List.of());
         for (GroupMessage message : channel.onFrame(frame)) onMessage(channel.peer, message);
         deliverOwn();
     }

@@ -14,21 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Turns the calls of an aggregate into commands. */
-public final class LocalAggregate implements Aggregate {
-    private final String name;
-    private final Driver driver;
-    private final ListenerRegistry listeners;
-
-    public LocalAggregate(String name, Driver driver, ListenerRegistry listeners) {
+public record LocalAggregate(String name, Driver driver, ListenerRegistry listeners) implements Aggregate {
+    public LocalAggregate {
         Aggregator.checkName(name);
-        this.name = name;
-        this.driver = driver;
-        this.listeners = listeners;
-    }
-
-    @Override
-    public String name() {
-        return name;
     }
 
     @Override

@@ -11,16 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Turns the calls of a keyring into commands. */
-public final class LocalKeyring implements Keyring {
-    private final Driver driver;
-
-    private final NodeMachine machine;
-
-    public LocalKeyring(Driver driver, NodeMachine machine) {
-        this.driver = driver;
-        this.machine = machine;
-    }
-
+public record LocalKeyring(Driver driver, NodeMachine machine) implements Keyring {
     @Override
     public List<byte[]> keys() {
         return driver.read(() -> Optional.ofNullable(machine.keys()))

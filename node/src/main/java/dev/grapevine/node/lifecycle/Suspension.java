@@ -20,23 +20,8 @@ import java.util.concurrent.TimeUnit;
  * Takes a node's sockets and files away and gives them back. The machine stays, and with it all that the application
  * holds. The protocols need nothing new for that, since they must survive a paused process anyway.
  */
-public final class Suspension {
-
-    private final String name;
-    private final Driver driver;
-    private final NodeResources resources;
-    private final TransportMode transport;
-    private final long drainTimeoutNanos;
-
-    public Suspension(
-            String name, TransportMode transport, Duration drainTimeout, Driver driver, NodeResources resources) {
-        this.name = name;
-        this.driver = driver;
-        this.resources = resources;
-        this.transport = transport;
-        this.drainTimeoutNanos = TimeUnit.NANOSECONDS.convert(drainTimeout);
-    }
-
+public record Suspension(
+        String name, TransportMode transport, Duration drainTimeout, Driver driver, NodeResources resources) {
     /** @param finishWork blocks until the work that needs the cluster has ended */
     public synchronized void suspend(Runnable finishWork) {
         if (!(driver instanceof SocketDriver sockets))
@@ -52,8 +37,9 @@ public final class Suspension {
 
     private void flush() {
         try {
-            Drain.Result result = (Drain.Result)
-                    driver.command(new Drain.Flush(drainTimeoutNanos)).join();
+            Drain.Result result =
+                    (Drain.Result) driver.command(new Drain.Flush(TimeUnit.NANOSECONDS.convert(drainTimeout)))
+                            .join();
             if (!result.missing().isEmpty())
                 LOG.warn("{} has writes that {} may not get before it resumes", name, result.missing());
         } catch (CompletionException e) {

@@ -17,15 +17,7 @@ import java.util.function.Predicate;
  * Plans the steps of a key rotation on all members. Each checks that the step before it is complete everywhere, so that no order of
  * commands can split the cluster. Keys are named by their fingerprints: only a new one is sent, and none is returned.
  */
-final class ClusterKeyring {
-    private final KeyRotation local;
-    private final PeerClient peers;
-
-    ClusterKeyring(KeyRotation local, PeerClient peers) {
-        this.local = local;
-        this.peers = peers;
-    }
-
+record ClusterKeyring(KeyRotation local, PeerClient peers) {
     KeysReport list() {
         Answers<MemberKeys> all = ask(false);
         return new KeysReport(

@@ -24,22 +24,12 @@ import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 
 /** Reports the jobs, locks and rate limiters of all groups, and controls jobs. This node need not be in any group. */
-final class CoordinationReports {
+record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> extensions, PeerClient peers) {
     private static final int MAX_ROWS = 50_000; // of all members' answers together
     private static final Comparator<JobInfo> BY_PROGRESS = Comparator.<JobInfo>comparingLong(
                     job -> job.runs().isEmpty() ? 0 : job.runs().getFirst().token())
             .thenComparing(
                     job -> job.runs().stream().noneMatch(run -> run.outcome().equals("running")));
-
-    private final MemberList memberList;
-    private final Supplier<? extends List<?>> extensions;
-    private final PeerClient peers;
-
-    CoordinationReports(MemberList memberList, Supplier<? extends List<?>> extensions, PeerClient peers) {
-        this.memberList = memberList;
-        this.extensions = extensions;
-        this.peers = peers;
-    }
 
     private PeerClient.Answers<CoordinationReport> ask(
             CoordinationReport.Part part, String group, String name, Paging paging) {

@@ -22,19 +22,11 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /** This node's part in a key rotation. A change is stored before it takes effect. */
-final class KeyRotation {
-    private final MemberList memberList;
-    private final Keyring keyring;
-    private final NodeSettings settings;
-    private final @Nullable KeyringFile file;
-
-    KeyRotation(MemberList memberList, Keyring keyring, NodeSettings settings, @Nullable KeyringFile file) {
-        this.memberList = memberList;
-        this.keyring = keyring;
-        this.settings = settings;
-        this.file = file;
-    }
-
+record KeyRotation(
+        MemberList memberList,
+        Keyring keyring,
+        NodeSettings settings,
+        @Nullable KeyringFile file) {
     /** A node that accepts plaintext must neither send keys nor take them from peers. */
     void checkEncrypted() {
         if (settings.keys() == null) throw ManagementException.refused(memberList.self() + " has no encryption key");

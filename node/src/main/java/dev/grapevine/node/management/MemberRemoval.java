@@ -14,17 +14,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 
 /** Plans a force-leave. It is safe if the removed members could do no harm even if they are only partitioned. */
-final class MemberRemoval {
-    private final MemberList memberList;
-    private final RingReports rings;
-    private final PeerClient peers;
-
-    MemberRemoval(MemberList memberList, RingReports rings, PeerClient peers) {
-        this.memberList = memberList;
-        this.rings = rings;
-        this.peers = peers;
-    }
-
+record MemberRemoval(MemberList memberList, RingReports rings, PeerClient peers) {
     WritePlan plan(List<String> members) {
         Set<String> names = new TreeSet<>(members);
         if (names.isEmpty()) throw ManagementException.invalid("name a member");

@@ -27,7 +27,12 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** Reports the health of members, and the evidence for their status. */
-final class MemberReports {
+record MemberReports(
+        MemberList memberList,
+        HealthMonitor health,
+        Supplier<? extends ServiceRegistry> services,
+        PeerClient peers,
+        Replacements replacements) {
     static final String UNKNOWN = "unknown";
     private static final int MAX_OVERVIEW_MEMBERS = 20_000; // about 5 MB
 
@@ -54,25 +59,6 @@ final class MemberReports {
             .thenComparingLong(Account::declaredMillis)
             .thenComparingInt(account -> -account.probes)
             .thenComparingInt(account -> -account.evidence.size());
-
-    private final MemberList memberList;
-    private final HealthMonitor health;
-    private final Supplier<? extends ServiceRegistry> services;
-    private final PeerClient peers;
-    private final Replacements replacements;
-
-    MemberReports(
-            MemberList memberList,
-            HealthMonitor health,
-            Supplier<? extends ServiceRegistry> services,
-            PeerClient peers,
-            Replacements replacements) {
-        this.memberList = memberList;
-        this.health = health;
-        this.services = services;
-        this.peers = peers;
-        this.replacements = replacements;
-    }
 
     static String label(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');

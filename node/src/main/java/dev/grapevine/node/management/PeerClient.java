@@ -18,8 +18,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Sends a {@link PeerRequest} to many members, and blocks for their answers. It takes nothing from the application's RPC budget. */
-final class PeerClient {
+/**
+ * Sends a {@link PeerRequest} to many members, and blocks for their answers. It takes nothing from the application's RPC budget.
+ *
+ * @param self answers for this node, which works without RPC: also with a partial view, or in a name conflict
+ */
+record PeerClient(MemberList memberList, Driver driver, Function<PeerRequest<?>, Record> self) {
     static final long TIMEOUT_NANOS = 3_000_000_000L;
     private static final long LAST_START_NANOS = 4_000_000_000L;
     private static final int MAX_IN_FLIGHT = 256;
@@ -36,17 +40,6 @@ final class PeerClient {
                                     .map(error -> error.getKey() + " (" + error.getValue() + ")")
                                     .toList()));
         }
-    }
-
-    private final MemberList memberList;
-    private final Driver driver;
-    private final Function<PeerRequest<?>, Record> self;
-
-    /** @param self answers for this node, which works without RPC: also with a partial view, or in a name conflict */
-    PeerClient(MemberList memberList, Driver driver, Function<PeerRequest<?>, Record> self) {
-        this.memberList = memberList;
-        this.driver = driver;
-        this.self = self;
     }
 
     /** Joins the first few items for a message. */

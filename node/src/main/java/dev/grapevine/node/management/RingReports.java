@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Reports the cluster's rings. Only a member itself knows what it owns, so all that take part are asked. */
-final class RingReports {
+record RingReports(MemberList memberList, RingRegistry rings, Supplier<List<RingView>> views, PeerClient peers) {
     static final String STOPPED = "stopped";
 
     /**
@@ -53,18 +53,6 @@ final class RingReports {
         Facts() {
             this(new TreeMap<>(), new TreeMap<>());
         }
-    }
-
-    private final MemberList memberList;
-    private final RingRegistry rings;
-    private final Supplier<List<RingView>> views;
-    private final PeerClient peers;
-
-    RingReports(MemberList memberList, RingRegistry rings, Supplier<List<RingView>> views, PeerClient peers) {
-        this.memberList = memberList;
-        this.rings = rings;
-        this.views = views;
-        this.peers = peers;
     }
 
     OpenRings own(String key) {

@@ -20,30 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Plans an operator's deletes and quotas. */
-final class StateRepairs {
+record StateRepairs(
+        MemberList memberList,
+        HealthMonitor health,
+        ReplicatedState state,
+        Replica replica,
+        StateReports reports,
+        PeerClient peers) {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
-
-    private final MemberList memberList;
-    private final HealthMonitor health;
-    private final ReplicatedState state;
-    private final Replica replica;
-    private final StateReports reports;
-    private final PeerClient peers;
-
-    StateRepairs(
-            MemberList memberList,
-            HealthMonitor health,
-            ReplicatedState state,
-            Replica replica,
-            StateReports reports,
-            PeerClient peers) {
-        this.memberList = memberList;
-        this.health = health;
-        this.state = state;
-        this.replica = replica;
-        this.reports = reports;
-        this.peers = peers;
-    }
 
     WritePlan planDelete(Selection selection) {
         String name = selection.collection();

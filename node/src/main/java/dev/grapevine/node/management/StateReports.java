@@ -38,19 +38,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** Reports this node's replica, off the event loop. It shows stored bytes, and so runs no codec of the application. */
-final class StateReports {
+record StateReports(MemberList memberList, HealthMonitor health, Replica replica) {
     private static final int PREVIEW_BYTES = 256;
 
-    private final MemberList memberList;
-    private final HealthMonitor health;
-    private final Replica replica;
-    private final Quotas quotas;
-
-    StateReports(MemberList memberList, HealthMonitor health, Replica replica) {
-        this.memberList = memberList;
-        this.health = health;
-        this.replica = replica;
-        this.quotas = replica.machine().quotas();
+    private Quotas quotas() {
+        return replica.machine().quotas();
     }
 
     /** Waits until the store has the writes that were acknowledged. */
@@ -64,14 +56,14 @@ final class StateReports {
         PageCollector<StateKey> page = new PageCollector<>(paging);
         Namespaces.forEachCollection(replica.store(), key -> {
             String name = Namespaces.collectionOf(key);
-            if (name.startsWith(prefix) && quotas.collectionBytes(key) > 0)
+            if (name.startsWith(prefix) && quotas().collectionBytes(key) > 0)
                 page.add(PageCollector.position(name, key.namespace()), key);
         });
         return new StateReport(
                 memberList.self(),
                 health.health().isCurrent(),
-                quotas.usedBytes(),
-                quotas.limitBytes(),
+                quotas().usedBytes(),
+                quotas().limitBytes(),
                 page.items().stream().map(this::describe).toList(),
                 page.total(),
                 page.next());
@@ -84,9 +76,9 @@ final class StateReports {
                 Namespaces.collectionOf(collection),
                 CollectionType.of(collection).map(CollectionType::toString).orElse(MemberReports.UNKNOWN),
                 Namespaces.isCounter(collection.namespace()) ? 1 : keys.get(),
-                quotas.collectionBytes(collection),
-                quotas.maxBytes(collection),
-                quotas.quotaBytes(collection),
+                quotas().collectionBytes(collection),
+                quotas().maxBytes(collection),
+                quotas().quotaBytes(collection),
                 Namespaces.isControl(collection));
     }
 
@@ -98,7 +90,7 @@ final class StateReports {
         if (types.isEmpty())
             throw ManagementException.invalid(
                     "the type must be one of " + List.of(CollectionType.values()) + ": " + selection.type());
-        types.removeIf(type -> quotas.collectionBytes(type.collection(selection.collection())) == 0);
+        types.removeIf(type -> quotas().collectionBytes(type.collection(selection.collection())) == 0);
         if (types.size() > 1)
             throw ManagementException.invalid("several collections are named '" + selection.collection()
                     + "': choose one of " + types + " with --type");

@@ -13,20 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /** Reports who uses which topic. Gossip carries only hashes of subscriptions, so all members are asked. */
-final class TopicReports {
+record TopicReports(MemberList memberList, ListenerRegistry listeners, PublishBuffer buffer, PeerClient peers) {
     private static final int MAX_ROWS = 50_000; // of all members' answers together
-
-    private final MemberList memberList;
-    private final ListenerRegistry listeners;
-    private final PublishBuffer buffer;
-    private final PeerClient peers;
-
-    TopicReports(MemberList memberList, ListenerRegistry listeners, PublishBuffer buffer, PeerClient peers) {
-        this.memberList = memberList;
-        this.listeners = listeners;
-        this.buffer = buffer;
-        this.peers = peers;
-    }
 
     TopicsReport report(String topic, Paging paging) {
         Paging each =

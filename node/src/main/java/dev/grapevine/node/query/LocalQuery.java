@@ -24,40 +24,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** Turns the calls of a query into commands. */
-public final class LocalQuery<Q, R> implements Query<Q, R> {
-    private final Driver driver;
-    private final ListenerRegistry listeners;
-    private final String name;
-    private final CheckedCodec<Q> requests;
-    private final CheckedCodec<R> responses;
-    private final Map<String, String> tags;
-    private final Duration timeout; // zero for the default
-
-    public LocalQuery(
-            Driver driver,
-            ListenerRegistry listeners,
-            String name,
-            CheckedCodec<Q> requests,
-            CheckedCodec<R> responses) {
-        this.driver = driver;
-        this.listeners = listeners;
+/**
+ * Turns the calls of a query into commands.
+ *
+ * @param timeout zero for the default
+ */
+public record LocalQuery<Q, R>(
+        Driver driver,
+        ListenerRegistry listeners,
+        String name,
+        CheckedCodec<Q> requests,
+        CheckedCodec<R> responses,
+        Map<String, String> tags,
+        Duration timeout)
+        implements Query<Q, R> {
+    public LocalQuery {
         QueryProtocol.checkName(name);
-        this.name = name;
-        this.requests = requests;
-        this.responses = responses;
-        this.tags = Map.of();
-        this.timeout = Duration.ZERO;
-    }
-
-    private LocalQuery(LocalQuery<Q, R> query, Map<String, String> tags, Duration timeout) {
-        this.driver = query.driver;
-        this.listeners = query.listeners;
-        this.name = query.name;
-        this.requests = query.requests;
-        this.responses = query.responses;
-        this.tags = tags;
-        this.timeout = timeout;
     }
 
     @Override
@@ -79,14 +61,14 @@ public final class LocalQuery<Q, R> implements Query<Q, R> {
         Map<String, String> filter = new LinkedHashMap<>(tags);
         filter.put(key, value);
         QueryProtocol.checkTags(filter);
-        return new LocalQuery<>(this, filter, timeout);
+        return new LocalQuery<>(driver, listeners, name, requests, responses, filter, timeout);
     }
 
     @Override
     public Query<Q, R> timeout(Duration timeout) {
         if (!timeout.isPositive()) throw new IllegalArgumentException("timeout must be positive: " + timeout);
         QueryProtocol.checkTimeout(Waits.toNanos(timeout));
-        return new LocalQuery<>(this, tags, timeout);
+        return new LocalQuery<>(driver, listeners, name, requests, responses, tags, timeout);
     }
 
     @Override

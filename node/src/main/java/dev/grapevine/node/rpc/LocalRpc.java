@@ -10,6 +10,7 @@ import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.metrics.LocalMeters;
 import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Spans;
 
@@ -41,10 +42,12 @@ public final class LocalRpc implements Rpc {
 
     @Override
     public <Q, R> RpcMethod<Q, R> method(String name, Codec<Q> requests, Codec<R> responses) {
+        RpcProtocol.checkHandler(name);
         return new LocalRpcMethod<>(
                 dispatcher,
                 ownerRequests,
                 name,
+                dispatcher.spans().traces(name),
                 new CheckedCodec<>(requests, "RPC request", name, failures),
                 new CheckedCodec<>(responses, "RPC response", name, failures));
     }

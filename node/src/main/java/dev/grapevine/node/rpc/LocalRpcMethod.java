@@ -23,31 +23,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and traces the requests of one method. */
-final class LocalRpcMethod<Q, R> implements RpcMethod<Q, R> {
+record LocalRpcMethod<Q, R>(
+        RpcDispatcher dispatcher,
+        OwnerRequests ownerRequests,
+        String name,
+        boolean isTraced,
+        CheckedCodec<Q> requests,
+        CheckedCodec<R> responses)
+        implements RpcMethod<Q, R> {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration DEFAULT_OWNER_TIMEOUT = Duration.ofSeconds(10);
-
-    private final RpcDispatcher dispatcher;
-    private final OwnerRequests ownerRequests;
-    private final String name;
-    private final boolean isTraced;
-    private final CheckedCodec<Q> requests;
-    private final CheckedCodec<R> responses;
-
-    LocalRpcMethod(
-            RpcDispatcher dispatcher,
-            OwnerRequests ownerRequests,
-            String name,
-            CheckedCodec<Q> requests,
-            CheckedCodec<R> responses) {
-        this.dispatcher = dispatcher;
-        this.ownerRequests = ownerRequests;
-        RpcProtocol.checkHandler(name);
-        this.name = name;
-        this.isTraced = dispatcher.spans().traces(name);
-        this.requests = requests;
-        this.responses = responses;
-    }
 
     @Override
     public Subscription onRequest(Consumer<? super Request<Q, R>> handler) {

@@ -21,18 +21,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A view of the members' own state in the {@link Replica}. */
-public final class LocalNodeState<V> implements NodeState<V> {
-    private final Replica replica;
-    private final String viewPrefix;
-    private final CheckedCodec<V> codec;
-    private final Predicate<String> isReserved;
-
-    LocalNodeState(Replica replica, String prefix, CheckedCodec<V> codec, Predicate<String> isReserved) {
-        this.replica = replica;
-        this.viewPrefix = Objects.requireNonNull(prefix, "prefix must not be null");
-        if (!prefix.isEmpty()) Wire.checkName("prefix", prefix, StateKey.MAX_NAME_BYTES);
-        this.codec = codec;
-        this.isReserved = isReserved;
+public record LocalNodeState<V>(Replica replica, String viewPrefix, CheckedCodec<V> codec, Predicate<String> isReserved)
+        implements NodeState<V> {
+    public LocalNodeState {
+        Objects.requireNonNull(viewPrefix, "prefix must not be null");
+        if (!viewPrefix.isEmpty()) Wire.checkName("prefix", viewPrefix, StateKey.MAX_NAME_BYTES);
     }
 
     private String stored(String key) {

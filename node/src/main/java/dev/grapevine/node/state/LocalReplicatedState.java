@@ -25,17 +25,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the views of the {@link Replica}. */
-public final class LocalReplicatedState implements ReplicatedState {
-    private final Replica replica;
-    private final @Nullable NodeStore store;
-    private final DecodingFailures failures;
-
-    public LocalReplicatedState(Replica replica, @Nullable NodeStore store, DecodingFailures failures) {
-        this.failures = failures;
-        this.replica = replica;
-        this.store = store;
-    }
-
+public record LocalReplicatedState(
+        Replica replica, @Nullable NodeStore store, DecodingFailures failures) implements ReplicatedState {
     @Override
     public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
         return nodeState(

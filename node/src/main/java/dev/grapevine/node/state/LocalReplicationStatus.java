@@ -10,13 +10,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Reads the size and the convergence of the {@link Replica}. */
-final class LocalReplicationStatus implements ReplicationStatus {
-    private final Replica replica;
-
-    LocalReplicationStatus(Replica replica) {
-        this.replica = replica;
-    }
-
+record LocalReplicationStatus(Replica replica) implements ReplicationStatus {
     @Override
     public Convergence convergence() {
         startTracking();

@@ -1,0 +1,91 @@
+package dev.grapevine.node;
+
+import dev.grapevine.management.Management;
+import dev.grapevine.node.health.MachineHealth;
+import dev.grapevine.node.lifecycle.Suspension;
+import dev.grapevine.node.management.LocalManagement;
+import dev.grapevine.node.members.MemberList;
+import dev.grapevine.node.ring.RingRegistry;
+import dev.grapevine.node.tasks.Waits;
+import dev.grapevine.ring.GroupView;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.ExtensionHost;
+import dev.grapevine.runtime.Spans;
+import dev.grapevine.stack.ReadBarrier;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Gives the {@link Extensions} of a node what they need of it. */
+record LocalExtensionHost(
+        Extensions extensions,
+        Driver driver,
+        MemberList members,
+        LocalManagement management,
+        Spans spans,
+        RingRegistry rings,
+        MachineHealth health,
+        Suspension suspension,
+        long heapBytes,
+        boolean hasArbiter,
+        boolean hasSeeds)
+        implements ExtensionHost {
+    @Override
+    public boolean hasSynced() {
+        return health.hasSynced();
+    }
+
+    @Override
+    public boolean wasPeer(String member) {
+        return members.wasPeer(member);
+    }
+
+    @Override
+    public Management management(String caller) {
+        return management.as(caller);
+    }
+
+    @Override
+    public CompletableFuture<Void> readBarrier(Duration timeout) {
+        return askMajority(true, timeout);
+    }
+
+    @Override
+    public CompletableFuture<Void> contactMajority(Duration timeout) {
+        return askMajority(false, timeout);
+    }
+
+    private CompletableFuture<Void> askMajority(boolean catchesUp, Duration timeout) {
+        return driver.command(new ReadBarrier.Await(catchesUp, Waits.toNanos(timeout)))
+                .thenAccept(result -> Waits.throwIfTimedOut(result, "the wait for a majority", timeout));
+    }
+
+    @Override
+    public Extension attach(String name, Supplier<Extension> factory) {
+        return extensions.attach(name, factory);
+    }
+
+    @Override
+    public Supplier<GroupView> watch(String ring, Runnable onChange) {
+        return Objects.requireNonNull(rings.find(ring)).watchGroup(onChange);
+    }
+
+    @Override
+    public void expectNoPeers() {
+        rings.expectNoPeers();
+    }
+
+    @Override
+    public void suspend() {
+        suspension.suspend(() -> CompletableFuture.allOf(
+                        extensions.all().stream().map(Extension::beforeSuspend).toArray(CompletableFuture<?>[]::new))
+                .join());
+    }
+
+    @Override
+    public void resume() {
+        suspension.resume();
+        extensions.all().forEach(Extension::afterResume);
+    }
+}
