@@ -34,6 +34,7 @@ final class PublicApi {
             if (!artifact.find() || !bom.contains("<artifactId>" + artifact.group(1) + "</artifactId><version>")) continue;
             Path baseline = Path.of("api", artifact.group(1) + ".txt");
             String api = describe(pom.resolveSibling("target/classes"));
+            Files.createDirectories(baseline.getParent());
             if (args[0].equals("record")) Files.writeString(baseline, api);
             else hasChanged |= differs(baseline, api);
         }

@@ -67,7 +67,7 @@ class CounterAndSetLifeTest {
     private static void forgetEachOther(SimulatedCluster cluster, Grapevine zombie) {
         cluster.runFor(ofSeconds(30));
         cluster.node(0).forceLeave(zombie.name());
-        for (Grapevine other : cluster.up()) if (other != zombie) zombie.forceLeave(other.name());
+        for (Grapevine other : cluster.up()) if (!other.equals(zombie)) zombie.forceLeave(other.name());
     }
 
     private static void rejoin(SimulatedCluster cluster, Fault partition, Grapevine zombie) {

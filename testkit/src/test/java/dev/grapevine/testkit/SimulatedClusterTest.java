@@ -142,7 +142,7 @@ class SimulatedClusterTest {
                 .extracting(Response::value)
                 .containsExactlyInAnyOrder("node-0", "node-1", "node-2", "node-3", "node-4");
 
-        for (Grapevine node : cluster.nodes()) node.aggregate("load").contribute(node == a ? 6 : 1);
+        for (Grapevine node : cluster.nodes()) node.aggregate("load").contribute(node.equals(a) ? 6 : 1);
         cluster.runFor(Duration.ofMinutes(1));
         assertThat(b.aggregate("load").read().join().mean()).isBetween(1.99, 2.01);
 

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -57,8 +58,7 @@ public final class PemSource implements TlsProvider {
             Loaded read = new Loaded(
                     contents(),
                     PemFiles.context(ca, certificate, privateKey),
-                    Stream.ofNullable(ca)
-                            .map(PemFiles::certificates)
+                    Optional.ofNullable(ca).map(PemFiles::certificates).stream()
                             .flatMap(Stream::of)
                             .map(X509Certificate.class::cast)
                             .collect(Collectors.toUnmodifiableSet()));
