@@ -22,6 +22,7 @@ final class Connection implements LoopHandler {
     private static final long LINGER_NANOS = 1_000_000_000;
 
     private final TcpSockets transport;
+    private final MachineRunner runner;
     private final EventLoop loop;
     private final long id;
     private final SocketChannel channel;
@@ -43,14 +44,14 @@ final class Connection implements LoopHandler {
 
     Connection(TcpSockets transport, long id, SocketChannel channel, Address remote, boolean connecting) {
         this.transport = transport;
-        this.loop = transport.runner().loop();
+        this.runner = transport.runner;
+        this.loop = runner.loop;
         this.id = id;
         this.channel = channel;
         this.connecting = connecting;
-        this.lastActivityNanos = loop.nowNanos();
-        StreamTls settings = transport.runner().settings().tls;
-        if (settings != null && (id < 0 || settings.dials()))
-            tls = new TlsStream(this, transport.runner(), settings, id, remote);
+        this.lastActivityNanos = System.nanoTime();
+        StreamTls settings = runner.settings.tls;
+        if (settings != null && (id < 0 || settings.dials())) tls = new TlsStream(this, runner, settings, id, remote);
     }
 
     /** Returns whether it has neither failed nor been asked to close. Thread-safe. */
@@ -64,7 +65,7 @@ final class Connection implements LoopHandler {
     }
 
     void connectWithin(long timeoutNanos) {
-        loop.deadlines().set(alarm, loop.nowNanos() + timeoutNanos);
+        loop.deadlines.set(alarm, System.nanoTime() + timeoutNanos);
     }
 
     @Override
@@ -76,7 +77,7 @@ final class Connection implements LoopHandler {
 
     @Override
     public void onDeadline(long nowNanos) {
-        long idleNanos = transport.runner().settings().streamIdleNanos;
+        long idleNanos = runner.settings.streamIdleNanos;
         if (detached) {
             discard();
         } else if (connecting) {
@@ -85,7 +86,7 @@ final class Connection implements LoopHandler {
         } else if (nowNanos - lastActivityNanos >= idleNanos) {
             fail(CloseReason.TIMED_OUT);
         } else {
-            loop.deadlines().set(alarm, lastActivityNanos + idleNanos);
+            loop.deadlines.set(alarm, lastActivityNanos + idleNanos);
         }
     }
 
@@ -114,9 +115,9 @@ final class Connection implements LoopHandler {
         batch.clear();
         batchBytes = 0;
         if (tls != null) tls.write(parts, sizeBytes);
-        else if (sizeBytes > loop.outgoing().capacity()) for (ByteBuffer part : parts) writeRaw(part);
+        else if (sizeBytes > loop.outgoing.capacity()) for (ByteBuffer part : parts) writeRaw(part);
         else {
-            ByteBuffer joined = loop.outgoing().clear();
+            ByteBuffer joined = loop.outgoing.clear();
             for (ByteBuffer part : parts) joined.put(part);
             writeRaw(joined.flip());
         }
@@ -130,7 +131,7 @@ final class Connection implements LoopHandler {
             ByteBuffer copy = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
             sendBuffer.add(copy);
             bufferedBytes += copy.remaining();
-            if (bufferedBytes > transport.runner().settings().maxBufferedBytes) fail(CloseReason.OVERLOADED);
+            if (bufferedBytes > runner.settings.maxBufferedBytes) fail(CloseReason.OVERLOADED);
             else updateInterestOps();
         } else if (sizeBytes > 0) {
             reportDrained();
@@ -159,7 +160,7 @@ final class Connection implements LoopHandler {
             return;
         }
         connecting = false;
-        lastActivityNanos = loop.nowNanos();
+        lastActivityNanos = System.nanoTime();
         scheduleIdleTimeout();
         onConnected();
         if (channel.isOpen()) flush();
@@ -167,7 +168,7 @@ final class Connection implements LoopHandler {
 
     void onConnected() {
         if (tls != null) tls.onConnected();
-        else transport.runner().deliver(new Input.StreamConnected(id));
+        else runner.deliver(new Input.StreamConnected(id));
     }
 
     /** Writes the buffered bytes, then performs a requested half-close or close. */
@@ -194,8 +195,8 @@ final class Connection implements LoopHandler {
         try {
             int sent = channel.write(bytes);
             if (sent > 0) {
-                lastActivityNanos = loop.nowNanos();
-                transport.runner().counters().add(Counter.TCP_BYTES_OUT, sent);
+                lastActivityNanos = System.nanoTime();
+                runner.counters.add(Counter.TCP_BYTES_OUT, sent);
             }
             return true;
         } catch (IOException e) {
@@ -205,8 +206,8 @@ final class Connection implements LoopHandler {
     }
 
     private void read() {
-        ByteBuffer received = loop.received();
-        int readBytes = transport.runner().settings().readBytes;
+        ByteBuffer received = loop.received;
+        int readBytes = runner.settings.readBytes;
         for (int i = 0; i < READ_BATCH; i++) {
             if (isPaused()) return;
             received.clear().limit(readBytes);
@@ -225,13 +226,13 @@ final class Connection implements LoopHandler {
             }
             if (count == 0) return;
             if (closing) continue; // discarded
-            lastActivityNanos = loop.nowNanos();
-            transport.runner().counters().add(Counter.TCP_BYTES_IN, count);
+            lastActivityNanos = System.nanoTime();
+            runner.counters.add(Counter.TCP_BYTES_IN, count);
             boolean mayHaveMore = !received.hasRemaining();
             received.flip();
             if (tls != null && tls.isBypassedBy(received)) tls = null;
             if (tls != null) tls.onBytes(received);
-            else transport.runner().deliver(new Input.StreamBytes(id, received));
+            else runner.deliver(new Input.StreamBytes(id, received));
             if (!channel.isOpen() || !mayHaveMore) return;
         }
         // The selector is level-triggered, so the next pass reads the rest.
@@ -246,7 +247,7 @@ final class Connection implements LoopHandler {
             reportClosed(CloseReason.REMOTE);
         } else {
             updateInterestOps();
-            if (!closing) transport.runner().deliver(new Input.StreamEnded(id));
+            if (!closing) runner.deliver(new Input.StreamEnded(id));
         }
     }
 
@@ -270,7 +271,7 @@ final class Connection implements LoopHandler {
      */
     private void finishClose() {
         detached = true;
-        transport.runner().deliverLater(new Input.StreamClosed(id, CloseReason.LOCAL));
+        runner.deliverLater(new Input.StreamClosed(id, CloseReason.LOCAL));
         if (connecting || peerEnded) {
             discard();
             return;
@@ -282,11 +283,11 @@ final class Connection implements LoopHandler {
             return;
         }
         updateInterestOps();
-        loop.deadlines().set(alarm, loop.nowNanos() + LINGER_NANOS);
+        loop.deadlines.set(alarm, System.nanoTime() + LINGER_NANOS);
     }
 
     private void fail(CloseReason reason) {
-        transport.runner().counters().add(Counter.TCP_CONNECTIONS_FAILED, 1);
+        runner.counters.add(Counter.TCP_CONNECTIONS_FAILED, 1);
         discard();
         reportClosed(reason);
     }
@@ -294,11 +295,11 @@ final class Connection implements LoopHandler {
     private void reportClosed(CloseReason reason) {
         if (detached) return;
         detached = true;
-        transport.runner().deliverLater(new Input.StreamClosed(id, closing ? CloseReason.LOCAL : reason));
+        runner.deliverLater(new Input.StreamClosed(id, closing ? CloseReason.LOCAL : reason));
     }
 
     private void discard() {
-        loop.deadlines().remove(alarm);
+        loop.deadlines.remove(alarm);
         sendBuffer.clear();
         TcpSockets.closeQuietly(channel);
         transport.remove(id);
@@ -324,12 +325,12 @@ final class Connection implements LoopHandler {
             drainedReported = false;
             // If more was written meanwhile, a later call reports it.
             if (!detached && !closing && !halfCloseRequested && sendBuffer.isEmpty() && batch.isEmpty())
-                transport.runner().deliver(new Input.StreamDrained(id));
+                runner.deliver(new Input.StreamDrained(id));
         });
     }
 
     private void scheduleIdleTimeout() {
-        loop.deadlines().set(alarm, lastActivityNanos + transport.runner().settings().streamIdleNanos);
+        loop.deadlines.set(alarm, lastActivityNanos + runner.settings.streamIdleNanos);
     }
 
     private boolean isPaused() {

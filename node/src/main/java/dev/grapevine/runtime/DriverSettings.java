@@ -1,7 +1,6 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.RejectedException;
-import dev.grapevine.core.Event;
 import dev.grapevine.core.RejectionReason;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -78,16 +77,6 @@ public final class DriverSettings {
     public DriverSettings streamIdle(Duration idle) {
         if (idle.isNegative() || idle.isZero()) throw new IllegalArgumentException("streamIdle must be positive");
         streamIdleNanos = idle.toNanos();
-        return this;
-    }
-
-    /**
-     * Sets the capacities of the command queue and the {@link Event} queue. Excess commands are rejected, and excess
-     * events dropped.
-     */
-    public DriverSettings maxQueued(int commands, int events) {
-        maxQueuedCommands = positive(commands);
-        maxQueuedEvents = positive(events);
         return this;
     }
 

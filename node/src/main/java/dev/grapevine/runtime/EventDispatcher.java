@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * the event loop. On overflow the newest events are dropped and replaced by a {@link RuntimeEvent.EventsLost}.
  */
 final class EventDispatcher {
-    private final EventLoop loop;
     private final String name;
     private final Consumer<? super Event> listener;
     private final Executor executor;
@@ -24,12 +23,7 @@ final class EventDispatcher {
     private boolean rejected; // guarded by this; whether the executor rejected the last task
 
     EventDispatcher(
-            EventLoop loop,
-            DriverSettings settings,
-            Consumer<? super Event> listener,
-            Executor executor,
-            CounterArray counters) {
-        this.loop = loop;
+            DriverSettings settings, Consumer<? super Event> listener, Executor executor, CounterArray counters) {
         this.name = settings.name;
         this.listener = listener;
         this.executor = executor;
@@ -53,7 +47,7 @@ final class EventDispatcher {
             draining = true;
         }
         if (isUserExecutor)
-            loop.offload(this::scheduleDrain); // a user's executor may block, or run the listener inline
+            WorkerPool.SHARED.execute(this::scheduleDrain); // a user's executor may block, or run the listener inline
         else scheduleDrain();
     }
 
@@ -64,7 +58,7 @@ final class EventDispatcher {
         } catch (Throwable e) { // may be a user's executor
             synchronized (this) {
                 draining = counters.get(Counter.EVENTS) != events; // one that came meanwhile has relied on this attempt
-                if (draining) loop.offload(this::scheduleDrain);
+                if (draining) WorkerPool.SHARED.execute(this::scheduleDrain);
                 if (rejected) return; // already logged
                 rejected = true;
             }

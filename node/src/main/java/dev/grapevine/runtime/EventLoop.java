@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -43,15 +42,16 @@ public final class EventLoop implements AutoCloseable {
     private static final long BUSY_NANOS = 500_000; // it is busy if its last wait was shorter, including the wakeup
     private static final int MAX_PASSES_WITHOUT_TICKS = 8; // while sockets have unread data
 
+    final long pauseNanos;
+    final ByteBuffer received = ByteBuffer.allocate(DriverSettings.MAX_READ_BYTES);
+    final ByteBuffer outgoing = ByteBuffer.allocateDirect(DriverSettings.MAX_READ_BYTES);
+    final Effects effects = new Effects();
+    final NetAddresses addresses = new NetAddresses();
+    final DeadlineHeap<LoopHandler> deadlines = new DeadlineHeap<>();
+
     private final String name;
-    private final long pauseNanos;
     private final Selector selector;
     private final Thread thread;
-    private final ByteBuffer received = ByteBuffer.allocate(DriverSettings.MAX_READ_BYTES);
-    private final ByteBuffer outgoing = ByteBuffer.allocateDirect(DriverSettings.MAX_READ_BYTES);
-    private final Effects effects = new Effects();
-    private final NetAddresses addresses = new NetAddresses();
-    private final DeadlineHeap<LoopHandler> deadlines = new DeadlineHeap<>();
     private final Set<SocketDriver> drivers = new LinkedHashSet<>();
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
     private final ArrayDeque<Connection> unwritten = new ArrayDeque<>();
@@ -132,12 +132,8 @@ public final class EventLoop implements AutoCloseable {
             DriverSettings settings,
             Consumer<? super Event> listener,
             MachineObserver observer) {
-        CounterArray counters = new CounterArray();
-        Executor executor = settings.listeners == null ? WorkerPool.SHARED : settings.listeners;
-        EventDispatcher mailbox = new EventDispatcher(this, settings, listener, executor, counters);
-        ChangeNotifier signal = new ChangeNotifier();
-        MachineRunner runner = new MachineRunner(this, machine, sockets, settings, counters, mailbox, observer, signal);
-        SocketDriver driver = new SocketDriver(runner, sockets.address(), signal);
+        MachineRunner runner = new MachineRunner(this, machine, sockets, settings, listener, observer);
+        SocketDriver driver = new SocketDriver(runner, sockets.address());
         if (!submit(() -> add(driver))) throw settings.closed();
         return driver;
     }
@@ -158,7 +154,7 @@ public final class EventLoop implements AutoCloseable {
             return;
         }
         try {
-            driver.runner().start();
+            driver.runner.start();
         } catch (IOException e) {
             RuntimeLog.LOG.error("{}: failed to start {}", name, driver.name(), e);
             drop(driver);
@@ -197,7 +193,7 @@ public final class EventLoop implements AutoCloseable {
 
     private void drop(SocketDriver driver) {
         if (!drivers.remove(driver)) return;
-        driver.runner().close();
+        driver.runner.close();
         afterSocketsClose(driver::onClosed);
     }
 
@@ -215,14 +211,9 @@ public final class EventLoop implements AutoCloseable {
         deferred.add(task);
     }
 
-    /** Runs a task that may block or call application code on a worker, even after {@link #close}. */
-    void offload(Runnable task) {
-        WorkerPool.SHARED.execute(task);
-    }
-
     void resolve(MachineRunner runner, String driver, int port) {
         resolver.resolve(
-                runner.settings().name,
+                runner.settings.name,
                 driver,
                 port,
                 found -> submit(() -> runner.deliver(new Input.Resolved(driver, port, found))));
@@ -237,45 +228,13 @@ public final class EventLoop implements AutoCloseable {
         socketsHaveMore = true;
     }
 
-    DeadlineHeap<LoopHandler> deadlines() {
-        return deadlines;
-    }
-
-    Effects effects() {
-        return effects;
-    }
-
-    ByteBuffer received() {
-        return received;
-    }
-
-    ByteBuffer outgoing() {
-        return outgoing;
-    }
-
-    NetAddresses addresses() {
-        return addresses;
-    }
-
-    long pauseNanos() {
-        return pauseNanos;
-    }
-
     /** Returns the total pause time since the start. */
     long totalPauseNanos() {
         return totalPauseNanos;
     }
 
-    long nowNanos() {
-        return System.nanoTime();
-    }
-
-    long epochMillis() {
-        return System.currentTimeMillis();
-    }
-
     private void run() {
-        passStartNanos = nowNanos();
+        passStartNanos = System.nanoTime();
         try {
             while (open) pass();
         } catch (IOException | RuntimeException | Error e) {
@@ -294,9 +253,9 @@ public final class EventLoop implements AutoCloseable {
         read();
         runDeferred();
 
-        runTasks(nowNanos() + READ_BUDGET_NANOS);
+        runTasks(System.nanoTime() + READ_BUDGET_NANOS);
         // After a long pass, read the sockets again first: they may hold acks that cancel timeouts which are now due.
-        boolean isLate = nowNanos() - wokenNanos > pauseNanos;
+        boolean isLate = System.nanoTime() - wokenNanos > pauseNanos;
         if (!(socketsHaveMore || isLate) || ++passesWithoutTicks >= MAX_PASSES_WITHOUT_TICKS) {
             passesWithoutTicks = 0;
             tick();
@@ -313,7 +272,7 @@ public final class EventLoop implements AutoCloseable {
         woken = false;
         socketsHaveMore = false;
         wakeNanos = deadlines.nextDeadlineNanos();
-        enteredNanos = nowNanos();
+        enteredNanos = System.nanoTime();
         if (isBusy) poll();
         if (!woken) sleep();
         if (!woken) onWoken();
@@ -324,7 +283,7 @@ public final class EventLoop implements AutoCloseable {
 
     /** Looks for work for a moment without sleeping, which saves this thread's wakeup and a system call of the other's. */
     private void poll() throws IOException {
-        while (!woken && waitMillis() != 0 && nowNanos() - enteredNanos < POLL_NANOS && AdaptiveYield.once())
+        while (!woken && waitMillis() != 0 && System.nanoTime() - enteredNanos < POLL_NANOS && AdaptiveYield.once())
             if (inbox.isEmpty()) selector.selectNow(this::onReady);
     }
 
@@ -340,7 +299,7 @@ public final class EventLoop implements AutoCloseable {
     }
 
     private void reportClosed() {
-        for (Runnable task : closing) offload(task);
+        for (Runnable task : closing) WorkerPool.SHARED.execute(task);
         closing.clear();
     }
 
@@ -357,7 +316,7 @@ public final class EventLoop implements AutoCloseable {
 
     private void onWoken() {
         woken = true;
-        wokenNanos = nowNanos();
+        wokenNanos = System.nanoTime();
         asleep.set(false); // no wakeups are needed from here on
     }
 
@@ -372,13 +331,13 @@ public final class EventLoop implements AutoCloseable {
 
     /** Handles ready sockets in FIFO order until the time budget is used up. */
     private void read() {
-        long until = nowNanos() + READ_BUDGET_NANOS;
+        long until = System.nanoTime() + READ_BUDGET_NANOS;
         for (SelectionKey key; (key = ready.poll()) != null; ) {
             Attachment attachment = (Attachment) key.attachment();
             attachment.queued = false;
             if (key.isValid()) attachment.target.onReady(key.readyOps());
             runTasks(until); // so that a command does not wait for all other sockets
-            if (nowNanos() >= until) break;
+            if (System.nanoTime() >= until) break;
         }
         if (!ready.isEmpty()) socketsHaveMore = true;
     }
@@ -386,7 +345,8 @@ public final class EventLoop implements AutoCloseable {
     /** Runs the tasks that were submitted so far, until the deadline. A thread that keeps submitting must not starve the sockets. */
     private void runTasks(long untilNanos) {
         int count = inbox.size();
-        for (Runnable task; count-- > 0 && nowNanos() < untilNanos && (task = inbox.poll()) != null; ) task.run();
+        for (Runnable task; count-- > 0 && System.nanoTime() < untilNanos && (task = inbox.poll()) != null; )
+            task.run();
     }
 
     /**
@@ -405,9 +365,9 @@ public final class EventLoop implements AutoCloseable {
     }
 
     private void tick() {
-        long now = nowNanos();
+        long now = System.nanoTime();
         long until = now + TICK_BUDGET_NANOS;
-        for (LoopHandler due; now < until && (due = deadlines.peekDue(now)) != null; now = nowNanos())
+        for (LoopHandler due; now < until && (due = deadlines.peekDue(now)) != null; now = System.nanoTime())
             due.onDeadline(now);
     }
 

@@ -1,10 +1,10 @@
 package dev.grapevine.runtime;
 
-/** Handles a selection key or a timer. Called on the event loop. */
+/** Handles a selection key, a timer or both. Called on the event loop. */
 interface LoopHandler {
     /** The channel is ready for the {@link java.nio.channels.SelectionKey} operations in {@code operations}. */
-    void onReady(int operations);
+    default void onReady(int operations) {}
 
     /** The deadline has passed. */
-    void onDeadline(long nowNanos);
+    default void onDeadline(long nowNanos) {}
 }

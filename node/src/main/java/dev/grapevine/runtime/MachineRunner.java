@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,18 +37,19 @@ final class MachineRunner implements LoopHandler {
     /** See {@link Driver#submitFirst}. Any thread may add to it. */
     final Queue<Submission> first = new ConcurrentLinkedQueue<>();
 
-    private final EventLoop loop;
+    final EventLoop loop;
+    final DriverSettings settings;
+    final CounterArray counters = new CounterArray();
+    final ChangeNotifier signal = new ChangeNotifier();
+    final long startNanos;
+
     private final Machine machine;
-    private final DriverSettings settings;
-    private final CounterArray counters;
     private final EventDispatcher dispatcher;
     private final MachineObserver observer;
-    private final ChangeNotifier signal;
     private final TcpSockets tcp;
     private final List<Input> heldBack = new ArrayList<>(); // while suspended
     private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
     private final Map<Long, Consumer<Object>> pendingCommands = new HashMap<>();
-    private final long startNanos;
     private long wallNanos; // when the wall clock was last reported
     private long wallMillis; // the value reported then
     private long reportedNanos; // pauses are reported up to this time
@@ -64,42 +66,23 @@ final class MachineRunner implements LoopHandler {
             Machine machine,
             Sockets sockets,
             DriverSettings settings,
-            CounterArray counters,
-            EventDispatcher dispatcher,
-            MachineObserver observer,
-            ChangeNotifier signal) {
+            Consumer<? super Event> listener,
+            MachineObserver observer) {
         this.loop = loop;
         this.machine = machine;
         this.settings = settings;
-        this.counters = counters;
-        this.dispatcher = dispatcher;
+        Executor executor = settings.listeners == null ? WorkerPool.SHARED : settings.listeners;
+        this.dispatcher = new EventDispatcher(settings, listener, executor, counters);
         this.observer = observer;
-        this.signal = signal;
         this.udp = udpOf(sockets);
         this.tcp = new TcpSockets(this, sockets.listener());
-        this.startNanos = loop.nowNanos();
+        this.startNanos = System.nanoTime();
         this.reportedNanos = startNanos;
     }
 
     private @Nullable UdpSocket udpOf(Sockets sockets) {
         DatagramChannel datagrams = sockets.datagrams();
         return datagrams == null ? null : new UdpSocket(this, datagrams, settings.filter);
-    }
-
-    EventLoop loop() {
-        return loop;
-    }
-
-    DriverSettings settings() {
-        return settings;
-    }
-
-    CounterArray counters() {
-        return counters;
-    }
-
-    long startNanos() {
-        return startNanos;
     }
 
     void start() throws IOException {
@@ -115,7 +98,7 @@ final class MachineRunner implements LoopHandler {
 
     void suspend() {
         isSuspended = true;
-        loop.deadlines().remove(alarm);
+        loop.deadlines.remove(alarm);
         tcp.resetAll();
         closeSockets();
     }
@@ -132,11 +115,6 @@ final class MachineRunner implements LoopHandler {
         heldBack.forEach(this::deliver); // the first input also reports the pause
         heldBack.clear();
         schedule();
-    }
-
-    @Override
-    public void onReady(int operations) {
-        throw new IllegalStateException("a machine has no channel");
     }
 
     @Override
@@ -162,7 +140,7 @@ final class MachineRunner implements LoopHandler {
         reportedPauseNanos += pause;
         if (pause > 0) reportPause(pause, nowNanos);
         long dueNanos = Math.max(tickNanos, reportedNanos);
-        if (dueNanos < nowNanos - loop.pauseNanos()) reportPause(nowNanos - dueNanos, nowNanos);
+        if (dueNanos < nowNanos - loop.pauseNanos) reportPause(nowNanos - dueNanos, nowNanos);
     }
 
     void runFirst() {
@@ -179,7 +157,7 @@ final class MachineRunner implements LoopHandler {
             return;
         }
         if (!(input instanceof Input.CommandReceived)) runFirst();
-        long now = loop.nowNanos();
+        long now = System.nanoTime();
         reportPauses(now);
         readWallClock(now);
         handle(input, now);
@@ -188,7 +166,7 @@ final class MachineRunner implements LoopHandler {
 
     /** Reports the wall clock to the machine every second, and after a jump. */
     private void readWallClock(long now) {
-        long epochMillis = loop.epochMillis();
+        long epochMillis = System.currentTimeMillis();
         long jumpedMillis = epochMillis - wallMillis - (now - wallNanos) / 1_000_000;
         if (now - wallNanos >= SECOND_NANOS || Math.abs(jumpedMillis) >= 1_000) {
             wallNanos = now;
@@ -214,7 +192,7 @@ final class MachineRunner implements LoopHandler {
             return;
         }
         long id = ++lastCommandId;
-        long atNanos = loop.nowNanos() - startNanos;
+        long atNanos = System.nanoTime() - startNanos;
         if (onDone != null)
             pendingCommands.put(id, outcome -> {
                 observer.onOutcome(command, outcome, atNanos);
@@ -229,7 +207,7 @@ final class MachineRunner implements LoopHandler {
     }
 
     private void handle(Input input, long now) {
-        Effects effects = loop.effects();
+        Effects effects = loop.effects;
         counters.add(Counter.INPUTS, 1);
         try {
             machine.handle(input, now - startNanos, effects);
@@ -262,7 +240,7 @@ final class MachineRunner implements LoopHandler {
         publish(new RuntimeEvent.MachineError(e));
         if (input instanceof Input.CommandReceived(long id, Command command)) complete(pendingCommands.remove(id), e);
         // Back off: the deadline may still be due, and the event loop would spin.
-        backoffUntilNanos = loop.nowNanos() + ERROR_BACKOFF_NANOS;
+        backoffUntilNanos = System.nanoTime() + ERROR_BACKOFF_NANOS;
         reportedNanos = Math.max(reportedNanos, backoffUntilNanos);
     }
 
@@ -271,7 +249,7 @@ final class MachineRunner implements LoopHandler {
         long next = machine.nextDeadlineNanos();
         long at = next >= Long.MAX_VALUE - startNanos ? Long.MAX_VALUE : startNanos + next;
         tickNanos = Math.max(at, backoffUntilNanos);
-        loop.deadlines().set(alarm, tickNanos);
+        loop.deadlines.set(alarm, tickNanos);
     }
 
     private void perform(Effect effect) {
@@ -309,7 +287,7 @@ final class MachineRunner implements LoopHandler {
     void close() {
         if (!open) return;
         open = false;
-        loop.deadlines().remove(alarm);
+        loop.deadlines.remove(alarm);
         closeSockets();
         for (Consumer<Object> onDone : pendingCommands.values()) complete(onDone, settings.closed());
         pendingCommands.clear();

@@ -10,7 +10,7 @@ import java.security.SecureRandom;
 import java.util.function.Supplier;
 
 /** Bound sockets and the event loop that will serve them. */
-public final class SocketBinding implements Binding, AutoCloseable {
+public final class SocketBinding implements Binding {
     private final SecureRandom random = new SecureRandom();
     private final SocketEnvironment environment;
     private final Sockets sockets;
@@ -18,23 +18,17 @@ public final class SocketBinding implements Binding, AutoCloseable {
 
     private boolean released;
 
-    private SocketBinding(SocketEnvironment environment, Sockets sockets, EventLoop loop) {
-        this.environment = environment;
-        this.sockets = sockets;
-        this.loop = loop;
-    }
-
     /**
      * Binds the sockets; see {@link Sockets#bindDualStack}.
      *
      * @throws IOException if the address is not local or the port is in use
      */
-    static SocketBinding bind(SocketEnvironment environment, Address at, TransportMode mode) throws IOException {
-        Sockets sockets = Sockets.bindDualStack(at, mode);
+    SocketBinding(SocketEnvironment environment, Address at, TransportMode mode) throws IOException {
+        this.environment = environment;
+        sockets = Sockets.bindDualStack(at, mode);
         try {
             EventLoop configured = environment.loop();
-            return new SocketBinding(
-                    environment, sockets, configured == null ? EventLoopPool.DEFAULT.acquire() : configured);
+            loop = configured == null ? EventLoopPool.DEFAULT.acquire() : configured;
         } catch (IOException e) {
             sockets.close();
             throw e;

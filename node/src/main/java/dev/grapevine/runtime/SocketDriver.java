@@ -28,25 +28,24 @@ import org.jspecify.annotations.Nullable;
 public final class SocketDriver implements Driver {
     private static final long RESUBMIT_NANOS = 100_000_000;
 
+    final MachineRunner runner;
+
     private final EventLoop loop;
-    private final MachineRunner runner;
     private final DriverSettings settings;
     private final CounterArray counters;
     private final Address address;
-    private final ChangeNotifier signal;
     private final @Nullable ClassLoader application = Thread.currentThread().getContextClassLoader();
     private final AtomicInteger queuedCommands = new AtomicInteger();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final Set<CompletableFuture<Void>> delays = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable EventLoopPool> pool = new AtomicReference<>();
 
-    SocketDriver(MachineRunner runner, Address address, ChangeNotifier signal) {
-        this.loop = runner.loop();
+    SocketDriver(MachineRunner runner, Address address) {
+        this.loop = runner.loop;
         this.runner = runner;
-        this.settings = runner.settings();
-        this.counters = runner.counters();
+        this.settings = runner.settings;
+        this.counters = runner.counters;
         this.address = address;
-        this.signal = signal;
     }
 
     @Override
@@ -62,27 +61,27 @@ public final class SocketDriver implements Driver {
     /** Returns the {@link System#nanoTime} of the machine's time zero. */
     @Override
     public long startNanos() {
-        return runner.startNanos();
+        return runner.startNanos;
     }
 
     @Override
     public long nowNanos() {
-        return loop.nowNanos();
+        return System.nanoTime();
     }
 
     @Override
     public long machineNanos() {
-        return loop.nowNanos() - startNanos();
+        return System.nanoTime() - startNanos();
     }
 
     @Override
     public long epochMillis() {
-        return loop.epochMillis();
+        return System.currentTimeMillis();
     }
 
     @Override
     public Instant instant(long machineNanos) {
-        return Instant.now().minusNanos(loop.nowNanos() - startNanos() - machineNanos);
+        return Instant.now().minusNanos(nowNanos() - startNanos() - machineNanos);
     }
 
     @Override
@@ -119,7 +118,7 @@ public final class SocketDriver implements Driver {
 
     @Override
     public boolean await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
-        return signal.await(condition, timeout);
+        return runner.signal.await(condition, timeout);
     }
 
     @Override
@@ -269,7 +268,7 @@ public final class SocketDriver implements Driver {
 
     /** Application code runs with the context class loader of the thread that started the machine. */
     private void offload(Runnable task) {
-        loop.offload(() -> {
+        WorkerPool.SHARED.execute(() -> {
             Thread.currentThread().setContextClassLoader(application);
             task.run();
         });
@@ -346,12 +345,8 @@ public final class SocketDriver implements Driver {
         pool.set(loops);
     }
 
-    MachineRunner runner() {
-        return runner;
-    }
-
     void onClosed() {
-        signal.end();
+        runner.signal.end();
         closed.complete(null);
         delays.forEach(delay -> delay.cancel(false));
     }

@@ -48,6 +48,6 @@ public record SocketEnvironment(
 
     @Override
     public SocketBinding bind(String name, Address bind, TransportMode mode) throws IOException {
-        return SocketBinding.bind(this, bind, mode);
+        return new SocketBinding(this, bind, mode);
     }
 }

@@ -56,7 +56,7 @@ public record Sockets(
     private static Sockets bindBoth(Address at, boolean allFamilies) throws IOException {
         for (int attempt = 1; ; attempt++) {
             DatagramChannel datagrams = datagrams(at, allFamilies);
-            Address bound = boundTo(at, datagrams.getLocalAddress());
+            Address bound = at.withPort(((InetSocketAddress) datagrams.getLocalAddress()).getPort());
             try {
                 return new Sockets(datagrams, listener(bound, allFamilies), bound);
             } catch (IOException e) {
@@ -115,9 +115,5 @@ public record Sockets(
         IOException described = new BindException("cannot bind " + protocol + " " + at + ": " + e.getMessage());
         described.initCause(e);
         return described;
-    }
-
-    private static Address boundTo(Address at, java.net.SocketAddress local) {
-        return at.withPort(((InetSocketAddress) local).getPort());
     }
 }

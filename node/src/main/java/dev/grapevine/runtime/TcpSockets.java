@@ -23,7 +23,7 @@ final class TcpSockets implements LoopHandler {
     private static final int ACCEPT_BATCH = 64;
     private static final long ACCEPT_PAUSE_NANOS = 100_000_000;
 
-    private final MachineRunner runner;
+    final MachineRunner runner;
 
     private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
     private final Map<Long, Connection> connections = new HashMap<>();
@@ -39,7 +39,7 @@ final class TcpSockets implements LoopHandler {
     }
 
     void start() throws IOException {
-        if (listener != null) key = runner.loop().register(listener, SelectionKey.OP_ACCEPT, this);
+        if (listener != null) key = runner.loop.register(listener, SelectionKey.OP_ACCEPT, this);
     }
 
     /** Goes on after {@link #close}. Stream ids are not reused. */
@@ -51,10 +51,6 @@ final class TcpSockets implements LoopHandler {
     /** Closes all connections, and tells the machine. */
     void resetAll() {
         for (Connection connection : new ArrayList<>(connections.values())) connection.reset();
-    }
-
-    MachineRunner runner() {
-        return runner;
     }
 
     @Nullable
@@ -71,8 +67,8 @@ final class TcpSockets implements LoopHandler {
             } catch (IOException e) {
                 // Out of file descriptors. Back off, since the key stays ready and the event loop would spin.
                 if (key != null && key.isValid()) key.interestOps(0);
-                runner.loop().deadlines().set(alarm, runner.loop().nowNanos() + ACCEPT_PAUSE_NANOS);
-                runner.counters().add(Counter.TCP_CONNECTIONS_REJECTED, 1);
+                runner.loop.deadlines.set(alarm, System.nanoTime() + ACCEPT_PAUSE_NANOS);
+                runner.counters.add(Counter.TCP_CONNECTIONS_REJECTED, 1);
                 return;
             }
             if (channel == null) return;
@@ -82,14 +78,14 @@ final class TcpSockets implements LoopHandler {
 
     @Override
     public void onDeadline(long nowNanos) {
-        runner.loop().deadlines().set(alarm, Long.MAX_VALUE);
+        runner.loop.deadlines.set(alarm, Long.MAX_VALUE);
         if (key != null && key.isValid()) key.interestOps(SelectionKey.OP_ACCEPT);
     }
 
     private void accept(SocketChannel channel) {
         try {
-            if (inbound >= runner.settings().maxInboundStreams) {
-                runner.counters().add(Counter.TCP_CONNECTIONS_REJECTED, 1);
+            if (inbound >= runner.settings.maxInboundStreams) {
+                runner.counters.add(Counter.TCP_CONNECTIONS_REJECTED, 1);
                 channel.setOption(StandardSocketOptions.SO_LINGER, 0);
                 channel.close();
                 return;
@@ -101,7 +97,7 @@ final class TcpSockets implements LoopHandler {
             connection.register();
             connections.put(id, connection);
             inbound++;
-            runner.counters().add(Counter.TCP_CONNECTIONS_ACCEPTED, 1);
+            runner.counters.add(Counter.TCP_CONNECTIONS_ACCEPTED, 1);
             runner.deliver(new Input.StreamAccepted(id, from));
         } catch (IOException e) {
             closeQuietly(channel);
@@ -111,8 +107,8 @@ final class TcpSockets implements LoopHandler {
     void open(long id, Address to, long timeoutNanos) {
         if (id <= 0 || connections.containsKey(id))
             throw new IllegalStateException("stream " + id + ": id is already in use");
-        runner.counters().add(Counter.TCP_CONNECTIONS_OPENED, 1);
-        if (outbound >= runner.settings().maxOutboundStreams || runner.isSuspended()) {
+        runner.counters.add(Counter.TCP_CONNECTIONS_OPENED, 1);
+        if (outbound >= runner.settings.maxOutboundStreams || runner.isSuspended()) {
             failOpen(id, CloseReason.OVERLOADED);
             return;
         }
@@ -120,12 +116,12 @@ final class TcpSockets implements LoopHandler {
         try {
             channel = SocketChannel.open(to.v6() ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET);
             configure(channel);
-            boolean connected = channel.connect(runner.loop().addresses().of(to));
+            boolean connected = channel.connect(runner.loop.addresses.of(to));
             Connection connection = new Connection(this, id, channel, to, !connected);
             connection.register();
             connections.put(id, connection);
             outbound++;
-            if (connected) runner.loop().defer(connection::onConnected);
+            if (connected) runner.loop.defer(connection::onConnected);
             else connection.connectWithin(timeoutNanos);
         } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
             if (channel != null) closeQuietly(channel);
@@ -134,7 +130,7 @@ final class TcpSockets implements LoopHandler {
     }
 
     private void failOpen(long id, CloseReason reason) {
-        runner.counters().add(Counter.TCP_CONNECTIONS_FAILED, 1);
+        runner.counters.add(Counter.TCP_CONNECTIONS_FAILED, 1);
         runner.deliverLater(new Input.StreamClosed(id, reason));
     }
 
@@ -162,7 +158,7 @@ final class TcpSockets implements LoopHandler {
     }
 
     void close() throws IOException {
-        runner.loop().deadlines().remove(alarm);
+        runner.loop.deadlines.remove(alarm);
         for (Connection connection : new ArrayList<>(connections.values())) connection.abandon();
         if (listener != null) listener.close();
     }

@@ -53,7 +53,7 @@ final class TlsStream {
         this.settings = settings;
         this.id = id;
         this.remote = remote;
-        buffers = runner.loop().shared(Buffers.class, Buffers::new);
+        buffers = runner.loop.shared(Buffers.class, Buffers::new);
     }
 
     /** Half of the cores, so that a storm of handshakes leaves the others to the application. A connection queues one step at most. */
@@ -106,7 +106,7 @@ final class TlsStream {
             TlsHandshake running = handshake == null ? new TlsHandshake(settings.newEngine(), isDialed()) : handshake;
             handshake = running;
             ByteBuffer reply = running.step(received);
-            runner.loop().submit(() -> endStep(running, reply, received));
+            runner.loop.submit(() -> endStep(running, reply, received));
         });
     }
 
@@ -144,7 +144,7 @@ final class TlsStream {
         hasFailed = true;
         String peer = isDialed() ? remote.toString() : remote.host();
         runner.publish(new RuntimeEvent.TlsFailed(remote, settings.describe(peer, failure), isDialed()));
-        runner.counters().add(Counter.TCP_CONNECTIONS_FAILED, 1);
+        runner.counters.add(Counter.TCP_CONNECTIONS_FAILED, 1);
         connection.close();
     }
 

@@ -29,12 +29,12 @@ final class UdpSocket implements LoopHandler {
     }
 
     void start() throws IOException {
-        runner.loop().register(channel, SelectionKey.OP_READ, this);
+        runner.loop.register(channel, SelectionKey.OP_READ, this);
     }
 
     @Override
     public void onReady(int operations) {
-        ByteBuffer received = runner.loop().received();
+        ByteBuffer received = runner.loop.received;
         for (int i = 0; i < BATCH; i++) {
             InetSocketAddress from;
             try {
@@ -45,31 +45,26 @@ final class UdpSocket implements LoopHandler {
             if (from == null) return;
             Address peer = address(from);
             if (!passes(peer, false)) {
-                runner.counters().add(Counter.DROPPED_BY_FILTER, 1);
+                runner.counters.add(Counter.DROPPED_BY_FILTER, 1);
                 continue;
             }
-            runner.counters().add(Counter.UDP_PACKETS_IN, 1);
-            runner.counters().add(Counter.UDP_BYTES_IN, received.position());
+            runner.counters.add(Counter.UDP_PACKETS_IN, 1);
+            runner.counters.add(Counter.UDP_BYTES_IN, received.position());
             runner.deliver(new Input.Datagram(peer, received.flip()));
             if (!channel.isOpen()) return;
         }
-        runner.loop().noteUnreadData();
-    }
-
-    @Override
-    public void onDeadline(long nowNanos) {
-        throw new IllegalStateException("a datagram socket has no deadline");
+        runner.loop.noteUnreadData();
     }
 
     void send(Address to, ByteBuffer packet) {
-        CounterArray counters = runner.counters();
+        CounterArray counters = runner.counters;
         int sizeBytes = packet.remaining();
         if (!passes(to, true)) {
             counters.add(Counter.DROPPED_BY_FILTER, 1);
             return;
         }
         try {
-            if (channel.send(packet, runner.loop().addresses().of(to)) == 0 && sizeBytes > 0) {
+            if (channel.send(packet, runner.loop.addresses.of(to)) == 0 && sizeBytes > 0) {
                 counters.add(Counter.DROPPED_BUFFER_FULL, 1);
                 return;
             }
@@ -86,8 +81,7 @@ final class UdpSocket implements LoopHandler {
         try {
             return filter.passes(peer, outgoing);
         } catch (Throwable e) { // must not kill an event loop that other nodes share
-            RuntimeLog.LOG.error(
-                    "{}: packet filter threw an exception; dropping the packet", runner.settings().name, e);
+            RuntimeLog.LOG.error("{}: packet filter threw an exception; dropping the packet", runner.settings.name, e);
             return false;
         }
     }

@@ -20,7 +20,7 @@ class DispatchLincheckIT {
         DriverSettings settings = DriverSettings.named("test");
         Interleavings.explore(threads -> {
             List<Event> delivered = new ArrayList<>();
-            var dispatcher = share(new EventDispatcher(null, settings, delivered::add, threads, new CounterArray()));
+            var dispatcher = share(new EventDispatcher(settings, delivered::add, threads, new CounterArray()));
             List<Event> events = List.of(new Numbered(1), new Numbered(2), new Numbered(3));
             events.forEach(dispatcher::put);
             threads.join();

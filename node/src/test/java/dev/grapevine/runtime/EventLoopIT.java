@@ -394,11 +394,8 @@ class EventLoopIT {
         LinkedBlockingQueue<Event> events = new LinkedBlockingQueue<>();
         CountDownLatch release = new CountDownLatch(1);
         CountDownLatch taken = new CountDownLatch(1);
-        SocketDriver driver = loop.start(
-                new ScriptedMachine(),
-                Sockets.bind(Address.loopback(0)),
-                settings().maxQueued(100, 3),
-                event -> {
+        SocketDriver driver =
+                loop.start(new ScriptedMachine(), Sockets.bind(Address.loopback(0)), withQueues(100, 3), event -> {
                     taken.countDown();
                     try {
                         release.await();
@@ -419,7 +416,7 @@ class EventLoopIT {
 
     @Test
     void commandsAreRejectedWhenTheQueueIsFull() throws Exception {
-        SocketDriver driver = start(new ScriptedMachine(), settings().maxQueued(1, 10));
+        SocketDriver driver = start(new ScriptedMachine(), withQueues(1, 10));
         SocketDriver hog = start(new ScriptedMachine(), settings());
         perform(driver);
         hog.post(new ScriptedMachine.BusyWait(200_000_000));
@@ -527,5 +524,12 @@ class EventLoopIT {
         }
         assertThat(log.toString(StandardCharsets.UTF_8).split("rejected a task", -1))
                 .hasSizeLessThanOrEqualTo(2);
+    }
+
+    private DriverSettings withQueues(int commands, int events) {
+        DriverSettings settings = settings();
+        settings.maxQueuedCommands = commands;
+        settings.maxQueuedEvents = events;
+        return settings;
     }
 }
