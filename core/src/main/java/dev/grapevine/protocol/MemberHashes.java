@@ -10,9 +10,7 @@ public final class MemberHashes {
 
     /** Returns a well-distributed 64-bit hash of a name. */
     public static long hash(String name) {
-        long hash = 0xCBF2_9CE4_8422_2325L;
-        for (int i = 0, n = name.length(); i < n; i++) hash = (hash ^ name.charAt(i)) * 0x0000_0100_0000_01B3L;
-        return Hash.mix(hash);
+        return Hash.mix(Hash.fnv(name));
     }
 
     /**

@@ -68,7 +68,7 @@ final class ValueReader {
             case ValueWriter.INTEGER -> integer(Fields.reader(from).signed(0), boxed(raw));
             case ValueWriter.FLOATING -> floating(Double.longBitsToDouble(Wire.i64(from)), boxed(raw));
             case ValueWriter.STRING -> Wire.string(from, from.remaining());
-            case ValueWriter.BYTES -> Wire.bytes(from, from.remaining());
+            case ValueWriter.BYTES -> Fields.reader(from).bytes(new byte[0], from.remaining());
             case ValueWriter.LIST -> list(from, type, raw, depth);
             case ValueWriter.MAP -> map(from, type, raw, depth);
             case ValueWriter.ENUM -> constant(Wire.string(from, ValueWriter.MAX_NAME), raw);

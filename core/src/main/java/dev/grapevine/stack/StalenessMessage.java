@@ -48,19 +48,12 @@ sealed interface StalenessMessage extends Encodable {
             case Response(long askedNanos, List<SequenceRange> ranges) ->
                 new Response(
                         f.varint(askedNanos),
-                        f.list(ranges, Integer.MAX_VALUE, 10, Examples.RANGE, StalenessMessage::range));
+                        f.list(ranges, Integer.MAX_VALUE, 10, Examples.RANGE, SequenceRange::visitFields));
         };
     }
 
     private static int log2(int powerOfTwo) {
         return Integer.numberOfTrailingZeros(powerOfTwo);
-    }
-
-    private static SequenceRange range(SequenceRange range, Fields f) {
-        long source = f.i64(range.source());
-        long first = f.varint(range.first());
-        return new SequenceRange(
-                source, first, first + f.varint(range.last() - range.first(), 0, Long.MAX_VALUE - first));
     }
 
     static StalenessMessage decode(ByteBuffer from) {

@@ -41,11 +41,7 @@ sealed interface SyncMessage extends Encodable {
         private static final ProtocolRange PROTOTYPE = new ProtocolRange(0, new SequenceRange(0, 0, 0));
 
         private ProtocolRange visitFields(Fields f) {
-            int protocol = f.u8(number);
-            long source = f.i64(range.source());
-            long first = f.varint(range.first());
-            long last = first + f.varint(range.last() - range.first(), 0, Long.MAX_VALUE - first);
-            return new ProtocolRange(protocol, new SequenceRange(source, first, last));
+            return new ProtocolRange(f.u8(number), range.visitFields(f));
         }
     }
 

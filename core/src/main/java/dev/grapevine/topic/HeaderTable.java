@@ -9,8 +9,10 @@ import java.util.List;
  * The {@link Headers} of the messages of one {@link Run} in one array, which is empty if none has any. It holds the number of
  * messages with headers; for each of them, in order, its index in the run and the offset of its headers in the array; and
  * then those headers. Each number takes two bytes, so a message's headers are found by binary search.
+ *
+ * @param bytes from position 0
  */
-final class HeaderTable {
+record HeaderTable(ByteBuffer bytes) {
     /** The encoded headers of the message with this index. */
     record Row(int index, byte[] headers) {}
 
@@ -19,13 +21,6 @@ final class HeaderTable {
 
     /** The most that a row takes besides its headers. */
     static final int MAX_OVERHEAD_BYTES = COUNT_BYTES + ROW_BYTES;
-
-    private final ByteBuffer bytes;
-
-    /** @param bytes from position 0 */
-    HeaderTable(ByteBuffer bytes) {
-        this.bytes = bytes;
-    }
 
     /** Packs rows that fit {@link Messages#MAX_BATCH_BYTES}. */
     static byte[] encode(List<Row> rows) {

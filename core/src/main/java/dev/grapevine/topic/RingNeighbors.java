@@ -30,17 +30,11 @@ public final class RingNeighbors {
 
     RingNeighbors(String self) {
         this.self = self;
-        selfHash = hash(self);
+        selfHash = Hash.fnv(self);
     }
 
     private static long position(long hash, int ring) {
         return Hash.mix(hash + (ring + 1) * 0x9E37_79B9_7F4A_7C15L);
-    }
-
-    private static long hash(String name) {
-        long hash = 0xCBF2_9CE4_8422_2325L;
-        for (int i = 0; i < name.length(); i++) hash = (hash ^ name.charAt(i)) * 0x0000_0100_0000_01B3L;
-        return hash;
     }
 
     /**
@@ -50,7 +44,7 @@ public final class RingNeighbors {
      */
     boolean add(Member member) {
         if (member.name().equals(self)) return false;
-        long hash = hash(member.name());
+        long hash = Hash.fnv(member.name());
         boolean changed = false;
         for (int ring = 0; ring < RINGS; ring++) {
             long distance = position(hash, ring) - position(selfHash, ring);
@@ -100,7 +94,7 @@ public final class RingNeighbors {
         int count = names.size();
         int[][] links = new int[count][2 * RINGS];
         long[] hashes = new long[count];
-        for (int i = 0; i < count; i++) hashes[i] = hash(names.get(i));
+        for (int i = 0; i < count; i++) hashes[i] = Hash.fnv(names.get(i));
         long[] order = new long[count];
         for (int ring = 0; ring < RINGS; ring++) {
             for (int i = 0; i < count; i++)

@@ -21,9 +21,14 @@ public final class Hash {
 
     /** Hashes a string. */
     public static long of(String text) {
+        return mix(fnv(text) ^ text.length());
+    }
+
+    /** Returns the plain FNV-1a hash of a string, which is well distributed only after a {@link #mix}. */
+    public static long fnv(String text) {
         long hash = 0xCBF2_9CE4_8422_2325L;
         for (int i = 0, n = text.length(); i < n; i++) hash = (hash ^ text.charAt(i)) * 0x0000_0100_0000_01B3L;
-        return mix(hash ^ text.length());
+        return hash;
     }
 
     /** Hashes {@code length} bytes with a seed, by multiply-and-fold over 16-byte blocks. */

@@ -140,15 +140,6 @@ public final class Wire {
         }
     }
 
-    /** Reads a length as a varint, then so many bytes, at most {@code maxBytes}. */
-    public static byte[] bytes(ByteBuffer from, int maxBytes) {
-        int length = (int) varint(from, maxBytes);
-        require(from, length);
-        byte[] bytes = new byte[length];
-        from.get(bytes);
-        return bytes;
-    }
-
     /** Returns the bytes that {@link #putAddress} writes: 7 for IPv4, 19 for IPv6. */
     public static int addressSize(Address address) {
         return address.v6() ? 19 : 7;

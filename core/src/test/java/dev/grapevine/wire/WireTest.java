@@ -109,8 +109,12 @@ class WireTest {
     @Test
     void theLengthOfAStringIsCheckedBeforeItsBytesAreRead() {
         assertMalformed(Reason.TOO_LARGE, 0, () -> Wire.string(bytes(5, 'a'), 4));
-        assertMalformed(Reason.TOO_LARGE, 0, () -> Wire.bytes(bytes(255, 255, 255, 255, 7), 1 << 20));
-        assertMalformed(Reason.TRUNCATED, 2, () -> Wire.bytes(bytes(100, 'a'), 1 << 20));
+        assertMalformed(
+                Reason.TOO_LARGE,
+                0,
+                () -> Fields.reader(bytes(255, 255, 255, 255, 7)).bytes(new byte[0], 1 << 20));
+        assertMalformed(
+                Reason.TRUNCATED, 2, () -> Fields.reader(bytes(100, 'a')).bytes(new byte[0], 1 << 20));
         assertMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(2, 0xC0, 0x80), 4)); // an overlong NUL
         assertMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(3, 0xED, 0xA0, 0x80), 4)); // a surrogate
         assertMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(1, 0xFF), 4));
@@ -140,6 +144,6 @@ class WireTest {
         assertMalformed(Reason.TRUNCATED, 3, () -> Wire.i32(bytes(0, 0, 0)));
         assertMalformed(Reason.TRUNCATED, 7, () -> Wire.i64(bytes(0, 0, 0, 0, 0, 0, 0)));
         Fields.writer(buffer).bytes(new byte[200], 200);
-        assertThat(Wire.bytes(buffer.flip(), 200)).hasSize(200);
+        assertThat(Fields.reader(buffer.flip()).bytes(new byte[0], 200)).hasSize(200);
     }
 }
