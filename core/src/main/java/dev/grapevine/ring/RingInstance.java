@@ -1,6 +1,5 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
@@ -19,11 +18,12 @@ final class RingInstance {
     /** Reading takes O(N) time, so a burst of changes is read at once. A choice between CPU time and delay. */
     private static final long READ_NANOS_PER_MEMBER = 250_000;
 
+    final Holdings holdings = new Holdings();
+    final OwnershipStrategy ownership;
+
     private final String name;
-    private final Holdings holdings = new Holdings();
     private final FlapDamping damping = new FlapDamping();
     private final RingSettings settings;
-    private final OwnershipStrategy ownership;
     private RingMembers members = RingMembers.NONE;
     private String warning = "";
     private MemberSnapshot listed = MemberSnapshot.EMPTY; // what members was read from
@@ -72,10 +72,6 @@ final class RingInstance {
         return isLeaving && ownership.hasWithdrawn() && holdings.isReleased();
     }
 
-    void onReleased(long revocation) {
-        holdings.onReleased(revocation);
-    }
-
     void onMemberChanged(MemberChanged change) {
         Member before = change.before();
         // Without a quorum a suspect counts like any live member, and a partition makes thousands.
@@ -86,22 +82,10 @@ final class RingInstance {
         ownership.onMemberChanged(change);
     }
 
-    void onArbiterResult(RingCommand.ArbiterResult result, long nowNanos) {
-        ownership.onArbiterResult(result, nowNanos);
-    }
-
-    boolean onForceLeave(String member) {
-        return ownership.onForceLeave(member);
-    }
-
     /** Notes that this node's own record is about to change. */
     void onAnnouncement() {
         membersChanged = true;
         readNanos = 0;
-    }
-
-    void onMessage(Address from, RingMessage.Body message, RingContext context) {
-        ownership.onMessage(from, message, context);
     }
 
     @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed

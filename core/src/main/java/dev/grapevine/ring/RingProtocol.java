@@ -61,7 +61,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 RingInstance ring = rings.get(message.ring());
                 if (ring == null) return;
                 Context context = new Context(message.ring(), node, effects);
-                ring.onMessage(from, message.body(), context);
+                ring.ownership.onMessage(from, message.body(), context);
                 context.advance(ring);
             }
             case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change);
@@ -97,11 +97,11 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
             }
             case RingCommand.Released(String name, long revocation) -> {
                 RingInstance ring = rings.get(RingMembers.idOf(name));
-                if (ring != null) ring.onReleased(revocation);
+                if (ring != null) ring.holdings.onReleased(revocation);
             }
             case RingCommand.ArbiterResult result -> {
                 RingInstance ring = rings.get(RingMembers.idOf(result.ring()));
-                if (ring != null) ring.onArbiterResult(result, node.nowNanos());
+                if (ring != null) ring.ownership.onArbiterResult(result, node.nowNanos());
             }
             case RingCommand.Drain(String name) -> {
                 RingInstance ring = rings.get(RingMembers.idOf(name));
@@ -162,7 +162,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
     /** Notes that an operator has declared this member gone. Returns whether some ring counted on it. */
     public boolean onForceLeave(String member) {
         boolean isAwaited = false;
-        for (RingInstance ring : rings.values()) isAwaited |= ring.onForceLeave(member);
+        for (RingInstance ring : rings.values()) isAwaited |= ring.ownership.onForceLeave(member);
         return isAwaited;
     }
 
@@ -194,7 +194,7 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         void advance(RingInstance ring) {
             do {
                 for (RingMessage.Body message; (message = loopback.poll()) != null; )
-                    ring.onMessage(node.self().address(), message, this);
+                    ring.ownership.onMessage(node.self().address(), message, this);
                 ring.advance(this, event -> effects.add(new Effect.Publish<>(event)));
             } while (!loopback.isEmpty());
         }

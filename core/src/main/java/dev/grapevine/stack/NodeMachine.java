@@ -38,7 +38,6 @@ import dev.grapevine.swim.Message;
 import dev.grapevine.swim.ReturnAddress;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicProtocol;
-import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.engine.Delivery;
@@ -49,8 +48,6 @@ import dev.grapevine.transport.engine.Transport;
 import dev.grapevine.transport.engine.TransportHost;
 import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
-import dev.grapevine.wire.EncryptionKeys;
-import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -704,6 +701,11 @@ public final class NodeMachine implements Machine {
         return membership;
     }
 
+    /** Returns the transport, for its counters, paths and keys. */
+    public Transport transport() {
+        return transport;
+    }
+
     /** Returns the rumor protocol. */
     public RumorProtocol rumors() {
         return protocols.get(RumorProtocol.class);
@@ -749,26 +751,6 @@ public final class NodeMachine implements Machine {
         return protocols.byName(transport::sentBytes);
     }
 
-    /** See {@link Transport#sentBytesByZone}. */
-    public SortedMap<String, Long> sentBytesByZone() {
-        return transport.sentBytesByZone();
-    }
-
-    /** Returns the number of packets dropped for this reason. */
-    public long badPackets(Reason reason) {
-        return transport.badPackets(reason);
-    }
-
-    /** Returns the paths to live members that are {@linkplain PathStatus#isDegraded degraded}. */
-    public List<PathStatus> degradedPaths() {
-        return transport.degradedPaths();
-    }
-
-    /** Returns the number of valid packets since the start. */
-    public long goodPackets() {
-        return transport.goodPackets();
-    }
-
     /**
      * Passes the handshake and the messages of a datagram to {@code consumer} without handling them; an unknown message
      * is passed as null. Returns false instead if packets are encrypted.
@@ -785,10 +767,5 @@ public final class NodeMachine implements Machine {
     /** Returns what this node knows about each ring that it has opened. */
     public List<RingView> ringViews() {
         return protocols.get(RingProtocol.class).views();
-    }
-
-    /** Returns the installed keys; null without a shared key. */
-    public @Nullable EncryptionKeys keys() {
-        return transport.keys();
     }
 }

@@ -47,7 +47,7 @@ class HostileBytesTest {
 
     private static long badPackets(NodeMachine node) {
         long sum = 0;
-        for (Reason reason : Reason.values()) sum += node.badPackets(reason);
+        for (Reason reason : Reason.values()) sum += node.transport().badPackets(reason);
         return sum;
     }
 
@@ -141,7 +141,7 @@ class HostileBytesTest {
                 .as("one event for each kind of configuration mismatch")
                 .containsExactlyInAnyOrder(Reason.UNKNOWN_VERSION, Reason.OTHER_CLUSTER, Reason.ENCRYPTION_MISMATCH);
         assertThat(badPackets(node)).isEqualTo(runs);
-        assertThat(node.goodPackets()).isEqualTo(20);
+        assertThat(node.transport().goodPackets()).isEqualTo(20);
         assertThat(node.membership().members()).isEqualTo(before);
         assertThat(node.membership().digest()).isEqualTo(digest);
         assertThat(node.nextDeadlineNanos()).isEqualTo(deadline);
@@ -151,7 +151,7 @@ class HostileBytesTest {
                 Reason.OTHER_CLUSTER,
                 Reason.BAD_CHECKSUM,
                 Reason.ENCRYPTION_MISMATCH))
-            assertThat(node.badPackets(reason)).as(reason.name()).isPositive();
+            assertThat(node.transport().badPackets(reason)).as(reason.name()).isPositive();
     }
 
     @Test
@@ -166,7 +166,7 @@ class HostileBytesTest {
         assertThat(badPackets(node)).isEqualTo(runs);
         assertThat(node.membership().members()).isEqualTo(before);
         for (Reason reason : List.of(Reason.UNKNOWN_KEY, Reason.DECRYPTION_FAILED, Reason.ENCRYPTION_MISMATCH))
-            assertThat(node.badPackets(reason)).as(reason.name()).isPositive();
+            assertThat(node.transport().badPackets(reason)).as(reason.name()).isPositive();
     }
 
     /** Mutates message bodies but keeps the checksum valid, so that the node decodes them. */
@@ -214,7 +214,7 @@ class HostileBytesTest {
                 twoMessages.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
         envelope.finishPacket(truncated, 0);
         handle(node, new Input.Datagram(address(1), truncated.flip()));
-        assertThat(node.badPackets(Reason.TRUNCATED)).isOne();
+        assertThat(node.transport().badPackets(Reason.TRUNCATED)).isOne();
         assertThat(node.membership().members()).doesNotContain(member(99));
         handle(node, datagram(twoMessages));
         assertThat(node.membership().members()).contains(member(99));
@@ -289,7 +289,7 @@ class HostileBytesTest {
                 new Input.StreamBytes(-1, frame(packet(null, 1, new Message.MemberRecord(member(99))))), 3, effects);
         assertThat(effects.list()).isEmpty();
         assertThat(node.membership().members()).doesNotContain(member(99));
-        assertThat(node.badPackets(Reason.BAD_CHECKSUM)).isOne();
+        assertThat(node.transport().badPackets(Reason.BAD_CHECKSUM)).isOne();
     }
 
     @Test
@@ -329,7 +329,7 @@ class HostileBytesTest {
         }
         // 64 streams offered 8 MiB each; the budget for all is 64 MiB.
         assertThat(closed).isBetween(56, 63);
-        assertThat(node.badPackets(Reason.TOO_LARGE)).isEqualTo(closed);
+        assertThat(node.transport().badPackets(Reason.TOO_LARGE)).isEqualTo(closed);
         // Closing frees the memory.
         for (long stream = -1; stream >= -64; stream--) handle(node, new Input.StreamClosed(stream, CloseReason.LOCAL));
         accept(node, -100);

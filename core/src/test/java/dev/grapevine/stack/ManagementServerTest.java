@@ -82,7 +82,8 @@ class ManagementServerTest {
         List<Effect> effects = sendOverTcp(new CheckPeers(0, Collections.nCopies(17, "a")));
 
         assertThat(effects).contains(new Effect.CloseStream(STREAM)).noneMatch(Effect.WriteStream.class::isInstance);
-        assertThat(node.badPackets(MalformedPacketException.Reason.BAD_VALUE)).isOne();
+        assertThat(node.transport().badPackets(MalformedPacketException.Reason.BAD_VALUE))
+                .isOne();
     }
 
     /** Requests checks of the ports from 1 on, and returns the addresses to which the node then connects. */
@@ -118,6 +119,6 @@ class ManagementServerTest {
         checkBack(80).encode(packet);
         envelope.finishPacket(packet, 0);
         assertThat(handle(new Input.Datagram(CLIENT, packet.flip()))).isEmpty();
-        assertThat(node.goodPackets()).isOne();
+        assertThat(node.transport().goodPackets()).isOne();
     }
 }

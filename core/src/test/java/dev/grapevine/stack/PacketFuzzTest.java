@@ -71,8 +71,9 @@ class PacketFuzzTest {
         handle(node, new Input.Datagram(PEER, packet.duplicate().position(FrameDecoder.HEADER_BYTES)), 1);
         long bad = badPackets(node);
         // A packet may contain relayed ones, which count too.
-        if (bad + node.goodPackets() < 1) throw new AssertionError("counted " + bad + "+" + node.goodPackets());
-        if (node.goodPackets() == 0 && node.membership().liveMembers() != 1)
+        if (bad + node.transport().goodPackets() < 1)
+            throw new AssertionError("counted " + bad + "+" + node.transport().goodPackets());
+        if (node.transport().goodPackets() == 0 && node.membership().liveMembers() != 1)
             throw new AssertionError("a bad packet changed the member table");
         handle(node, new Input.StreamAccepted(-1, PEER), 2);
         handle(node, new Input.StreamBytes(-1, TestPackets.clientHello("fuzz")), 2);
@@ -97,7 +98,7 @@ class PacketFuzzTest {
 
     private static long badPackets(NodeMachine node) {
         long sum = 0;
-        for (Reason reason : Reason.values()) sum += node.badPackets(reason);
+        for (Reason reason : Reason.values()) sum += node.transport().badPackets(reason);
         return sum;
     }
 }

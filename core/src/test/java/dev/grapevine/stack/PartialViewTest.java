@@ -166,7 +166,7 @@ class PartialViewTest {
         node.handle(new Input.Datagram(address(9), ByteBuffer.wrap(new byte[] {1, 2, 3})), 2, effects);
         assertThat(effects.list()).isEmpty();
         long bad = 0;
-        for (Reason reason : Reason.values()) bad += node.badPackets(reason);
+        for (Reason reason : Reason.values()) bad += node.transport().badPackets(reason);
         assertThat(bad).isEqualTo(1);
         assertThat(neighbors()).containsExactly(address(2));
     }

@@ -97,14 +97,14 @@ class TlsIdentityTest {
     void aRequestUnderAnotherNameIsRejected() {
         send(request("c", 1));
         assertThat(requests).isEmpty();
-        assertThat(node.badPackets(Reason.IMPERSONATION)).isOne();
+        assertThat(node.transport().badPackets(Reason.IMPERSONATION)).isOne();
     }
 
     @Test
     void aJoinUnderAnotherNameIsRejected() {
         send(TestPackets.typed(
                 new Message.Join(Members.member(3), node.settings().address())));
-        assertThat(node.badPackets(Reason.IMPERSONATION)).isOne();
+        assertThat(node.transport().badPackets(Reason.IMPERSONATION)).isOne();
         assertThat(node.membership().liveMembers()).isOne();
     }
 

@@ -138,7 +138,7 @@ class MessageSamplesTest {
 
             node.handle(new Input.Datagram(Address.loopback(1), packet), node.nowNanos(), new Effects());
 
-            assertThat(node.goodPackets()).isOne();
+            assertThat(node.transport().goodPackets()).isOne();
         }
     }
 

@@ -72,7 +72,7 @@ final class Channels {
                     segment -> writer.add(peer, TransportMessage.TYPE, segment, true));
             senders.put(peer, sender);
         }
-        if (sender.unsentBytes() > context.maxQueuedBytes()) return false;
+        if (sender.unsentBytes() > context.maxQueuedBytes) return false;
         if (!sender.isIdle() && hasConnection.test(peer)) sender.drain();
         sender.add(messages, context.nowNanos);
         schedule(peer, sender);

@@ -42,9 +42,10 @@ final class ConnectionPool {
         void onUnsent(Address peer, List<Encodable> messages);
     }
 
+    final Listener listener;
+
     private final TransportContext context;
     private final Streams streams;
-    private final Listener listener;
     private final Map<Address, PooledConnection> byPeer = new LinkedHashMap<>();
     private final Set<PooledConnection> opened = new LinkedHashSet<>();
     private final Set<PooledConnection> accepted = new LinkedHashSet<>();
@@ -176,18 +177,6 @@ final class ConnectionPool {
     void onOpened(Address peer) {
         failedNanos.remove(peer);
         listener.onTcpResult(peer, true);
-    }
-
-    boolean givesUp(Address peer, long stalledSinceNanos) {
-        return listener.givesUp(peer, stalledSinceNanos);
-    }
-
-    boolean hasOtherWay(Address peer) {
-        return listener.hasOtherWay(peer);
-    }
-
-    void onUnsent(Address peer, List<Encodable> messages) {
-        listener.onUnsent(peer, messages);
     }
 
     void onClosed(PooledConnection connection, boolean hasFailed, boolean hasLost, List<Encodable> unsent) {

@@ -118,7 +118,7 @@ final class PooledConnection implements Stream.Handler {
     /** Sends messages as one packet. Returns false if the backlog is full. */
     boolean send(Encodable messages, boolean isReliable) {
         long backlog = stream == null ? 0 : stream.writtenBytes - Math.max(drainedEnd, ackedEnd);
-        if (queuedBytes + backlog > context.maxQueuedBytes()) return false;
+        if (queuedBytes + backlog > context.maxQueuedBytes) return false;
         replacesUdp |= !isReliable;
         if (stream != null && stream.isReady()) {
             write(stream, messages, isReliable);
@@ -246,7 +246,9 @@ final class PooledConnection implements Stream.Handler {
         if (now >= bypassDueNanos) bypass(open.remote);
         if (now >= ackDueNanos) streams.write(open, takeAck(open));
         if (now >= idleDueNanos(open)
-                || now >= stallDueNanos && peer != null && (isHandshaking || pool.givesUp(peer, progressNanos))) {
+                || now >= stallDueNanos
+                        && peer != null
+                        && (isHandshaking || pool.listener.givesUp(peer, progressNanos))) {
             streams.close(open);
             return;
         }
@@ -261,8 +263,8 @@ final class PooledConnection implements Stream.Handler {
      */
     private void bypass(Address to) {
         bypassDueNanos = NEVER;
-        isBypassed = pool.hasOtherWay(to);
-        if (isBypassed) pool.onUnsent(to, takeReliable());
+        isBypassed = pool.listener.hasOtherWay(to);
+        if (isBypassed) pool.listener.onUnsent(to, takeReliable());
     }
 
     private List<Encodable> takeReliable() {

@@ -47,7 +47,9 @@ final class TransportContext {
     /** Bytes of the messages sent, by wire type. */
     final long[] sentBytes = new long[TYPES];
 
-    private final long maxQueuedBytes;
+    /** How many bytes may wait for one peer, not counting the message being added. */
+    final long maxQueuedBytes;
+
     private final long maxIncompleteBytes;
     private long incompleteBytes;
     private long draws;
@@ -119,11 +121,6 @@ final class TransportContext {
                 - PathProbe.MAX_UNPADDED_BYTES
                 - Forward.MAX_HEADER_BYTES
                 - (mayEncrypt ? 1 : 0); // Forwarded.protection
-    }
-
-    /** Returns how many bytes may wait for one peer, not counting the message being added. */
-    long maxQueuedBytes() {
-        return maxQueuedBytes;
     }
 
     /**

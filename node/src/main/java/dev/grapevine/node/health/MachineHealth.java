@@ -146,7 +146,7 @@ public final class MachineHealth {
         havePathsChanged = false;
         List<PathStatus> blocked = new ArrayList<>();
         SortedMap<String, String> refusedByMember = new TreeMap<>();
-        for (PathStatus path : machine.degradedPaths()) {
+        for (PathStatus path : machine.transport().degradedPaths()) {
             Refused last = refusals.get(path.address());
             if (last == null) blocked.add(path);
             else refusedByMember.put(path.member(), last.message);

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 public record LocalKeyring(Driver driver, NodeMachine machine) implements Keyring {
     @Override
     public List<byte[]> keys() {
-        return driver.read(() -> Optional.ofNullable(machine.keys()))
+        return driver.read(() -> Optional.ofNullable(machine.transport().keys()))
                 .map(EncryptionKeys::encoded)
                 .orElse(List.of());
     }

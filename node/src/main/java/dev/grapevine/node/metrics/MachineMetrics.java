@@ -74,9 +74,11 @@ final class MachineMetrics {
         samples.add(sample(Metric.STATE_KEYS, machine.state().store().size()));
         samples.add(sample(Metric.STATE_LAG, machine.state().convergence().lagNanos() / 1e9));
         machine.sentBytes().forEach((protocol, bytes) -> samples.add(sample(Metric.SENT_BYTES, bytes, protocol)));
-        machine.sentBytesByZone().forEach((zone, bytes) -> samples.add(sample(Metric.ZONE_SENT_BYTES, bytes, zone)));
+        machine.transport()
+                .sentBytesByZone()
+                .forEach((zone, bytes) -> samples.add(sample(Metric.ZONE_SENT_BYTES, bytes, zone)));
         for (Reason reason : Reason.values())
-            samples.add(sample(Metric.PACKETS_BAD, machine.badPackets(reason), LocalMeters.tag(reason)));
+            samples.add(sample(Metric.PACKETS_BAD, machine.transport().badPackets(reason), LocalMeters.tag(reason)));
         last = samples;
         return samples;
     }

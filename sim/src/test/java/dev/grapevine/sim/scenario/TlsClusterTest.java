@@ -221,11 +221,12 @@ class TlsClusterTest {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
         cluster(3);
         NodeMachine node = ((EgressFirewall) host(0).machine()).tls.node;
-        long before = node.goodPackets();
+        long before = node.transport().goodPackets();
         capture.replayAll(null, host(0).address());
         sim.runFor(Duration.ofMillis(100));
-        assertThat(node.badPackets(MalformedPacketException.Reason.REPLAYED)).isGreaterThan(30);
-        assertThat(node.goodPackets() - before)
+        assertThat(node.transport().badPackets(MalformedPacketException.Reason.REPLAYED))
+                .isGreaterThan(30);
+        assertThat(node.transport().goodPackets() - before)
                 .as("what 100 ms of probes bring")
                 .isLessThanOrEqualTo(3);
     }
