@@ -67,6 +67,11 @@ final class AddressIndex {
         return best;
     }
 
+    /** Returns whether a live member has this address. */
+    boolean isLive(Address address) {
+        return memberAt(address) instanceof Member member && member.isLive();
+    }
+
     /** Returns the failed members with this main address. */
     List<MemberState> failedAt(Address address) {
         if (slots.length == 0) rebuild();

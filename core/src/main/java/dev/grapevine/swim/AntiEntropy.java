@@ -112,7 +112,7 @@ final class AntiEntropy {
     void request(ReturnAddress to) {
         lastSyncNanos = context.nowNanos;
         int bits = TableDigest.bits(context.table.size());
-        if (context.view().needsAgreement())
+        if (context.needsAgreement())
             context.send(to, new Message.SyncRequest(bits, TableDigest.buckets(context.table, bits)));
         context.effects.add(new Membership.Effect.DigestMismatch(to.address()));
     }

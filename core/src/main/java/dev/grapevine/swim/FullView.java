@@ -89,23 +89,13 @@ record FullView(
     }
 
     @Override
-    public boolean needsAgreement() {
-        return true;
-    }
-
-    @Override
     public void disseminate(Update update) {
         context.enqueue(update);
     }
 
     @Override
-    public void contactSeed(Address seed, int receiver, boolean udpFailed) {
-        Message join = new Message.Join(context.self.member, seed, receiver);
-        context.send(seed, join);
-        // TCP may get through where UDP is blocked.
-        if (udpFailed)
-            context.effects.add(
-                    new Membership.Effect.SendByStream(seed, -1, join, 2 * context.settings.maxProbeTimeoutNanos()));
+    public void join(Address contact, int receiver) {
+        context.send(contact, new Message.Join(context.self.member, contact, receiver));
     }
 
     @Override

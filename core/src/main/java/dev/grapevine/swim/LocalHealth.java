@@ -228,7 +228,7 @@ final class LocalHealth {
      * likely local. After a silence that grows with the cluster size, the node trusts its probes again.
      */
     boolean maySuspect(long sinceNanos) {
-        if (!context.view().needsAgreement()) return true;
+        if (!context.needsAgreement()) return true;
         int otherPeers = context.table.live() - 2;
         // A choice: the more peers, the less likely that all have failed.
         long maxSilenceNanos = context.settings.probeIntervalNanos() * Math.min(60, 5L * otherPeers);

@@ -152,7 +152,7 @@ final class LocalMember {
         Member self = context.self.member;
         resumedNanos = context.nowNanos;
         pausedIncarnation = self.incarnation();
-        if (!context.view().needsAgreement())
+        if (!context.needsAgreement())
             announce(MemberOrder.supersede(self, self.incarnation())); // only neighbors hear it
         else
             for (Member peer :
@@ -240,11 +240,11 @@ final class LocalMember {
         return claim.incarnation() - forceLeaveIncrement > context.self.member.incarnation();
     }
 
-    private static boolean hasSameAddressAndTags(Member claim, Member self) {
-        return claim.address().equals(self.address())
-                && Objects.equals(claim.alternateAddress(), self.alternateAddress())
-                && claim.tags().equals(self.tags())
-                && claim.rings().equals(self.rings());
+    static boolean hasSameAddressAndTags(Member one, Member other) {
+        return one.address().equals(other.address())
+                && Objects.equals(one.alternateAddress(), other.alternateAddress())
+                && one.tags().equals(other.tags())
+                && one.rings().equals(other.rings());
     }
 
     /** Moves to a generation above {@code generation}. */

@@ -51,7 +51,7 @@ final class MemberUpdates {
                 new MemberTimers(context.timers, new Timer.ReconnectDue(), context.settings.probeIntervalNanos() / 2);
         self = new LocalMember(context, this, seeds);
         departures = new Departures(context, this);
-        seeds.onListing(departures::onListing);
+        seeds.provided.onListing(departures::onListing);
         order = new ProbeOrder(context.table, context.self.row);
     }
 
@@ -165,10 +165,7 @@ final class MemberUpdates {
     private static @Nullable Kind kindOfChange(Member before, Member after) {
         if (!before.isLive()) return Kind.RETURNED;
         if (before.generation() != after.generation()) return Kind.RESTARTED;
-        boolean same = before.address().equals(after.address())
-                && Objects.equals(before.alternateAddress(), after.alternateAddress())
-                && before.tags().equals(after.tags())
-                && before.rings().equals(after.rings())
+        boolean same = LocalMember.hasSameAddressAndTags(before, after)
                 && before.minProtocol() == after.minProtocol()
                 && before.maxProtocol() == after.maxProtocol();
         if (!same) return Kind.UPDATED;

@@ -242,7 +242,7 @@ public final class Membership {
                 }
                 case Timer.ReconnectDue() -> suspicions.reconnect(memberUpdates.reconnects.fire(context.nowNanos));
                 case Timer.SeedDue(int seed) -> seeds.onRetryDue(seed);
-                case Timer.ProvidedSeedsDue() -> seeds.onProvidedSeedsDue();
+                case Timer.ProvidedSeedsDue() -> seeds.provided.onRetryDue();
                 case Timer.AnnounceDue(Message.Announce.Kind kind) -> joinHandler.flushBatch(kind);
                 case Timer.OverlayDue() -> view.tick();
                 case Timer.LeaveEnd() -> {
@@ -346,7 +346,7 @@ public final class Membership {
 
     /** Returns what the seed providers list besides the live members; null while one fails or has dropped this node. */
     public @Nullable List<Address> unreachableSeeds() {
-        return seeds.unreachableProvided();
+        return seeds.provided.unreachable();
     }
 
     /** Returns the number of members that are alive or suspect. Includes this node until it has left. */
@@ -392,7 +392,7 @@ public final class Membership {
 
     /** Tells the failure detector to which addresses its direct probes take TCP, for its evidence. */
     public void setUsesTcp(Predicate<Address> usesTcp) {
-        prober.setUsesTcp(usesTcp);
+        context.usesTcp = usesTcp;
     }
 
     /** Shares records and evidence with the other nodes in this JVM. */
@@ -496,7 +496,7 @@ public final class Membership {
      * @param detour estimated nanoseconds from this node via a relay to the target and back; -1 if unknown
      */
     public void preferRelays(ToLongBiFunction<Member, Member> detour) {
-        prober.preferRelays(detour);
+        context.detour = detour;
     }
 
     /** Returns the evidence for a member's present status, oldest first; empty if the member is unknown. */

@@ -12,6 +12,8 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.function.ToLongBiFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,8 @@ final class MembershipContext {
 
     Handshakes handshakes = Handshakes.NONE;
     Interner interner = Interner.NONE;
+    ToLongBiFunction<Member, Member> detour = (relay, target) -> -1; // relays with a short one are preferred
+    Predicate<Address> usesTcp = address -> false; // labels the evidence of direct probes
     long nowNanos;
     List<Effect> effects = new ArrayList<>();
     /** When the table last changed in a way that must spread. */
@@ -79,6 +83,24 @@ final class MembershipContext {
         return Objects.requireNonNull(view);
     }
 
+    /**
+     * Returns whether all nodes must agree on the member table. Only then are tables compared, and only then is a false
+     * suspicion expensive; a wrongly dropped neighbor is easily replaced.
+     */
+    boolean needsAgreement() {
+        return !settings.partialView();
+    }
+
+    /** Sends a join to a seed; {@code udpFailed} if several earlier attempts got no response. */
+    void contactSeed(Address seed, int receiver, boolean udpFailed) {
+        view().join(seed, receiver);
+        if (!udpFailed) return;
+
+        // TCP may get through where UDP is blocked.
+        Message join = new Message.Join(self.member, seed, receiver);
+        effects.add(new Effect.SendByStream(seed, -1, join, 2 * settings.maxProbeTimeoutNanos()));
+    }
+
     void begin(long nowNanos, List<Effect> effects) {
         this.nowNanos = nowNanos;
         this.effects = effects;
@@ -97,7 +119,7 @@ final class MembershipContext {
 
     /** Returns the digest to send in probes. Never 0, which stands for none. */
     int digest() {
-        int digest = view().needsAgreement() ? table.digest() ^ extraDigest : extraDigest;
+        int digest = needsAgreement() ? table.digest() ^ extraDigest : extraDigest;
         return digest == 0 ? 1 : digest;
     }
 

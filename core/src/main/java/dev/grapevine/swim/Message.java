@@ -67,12 +67,7 @@ public sealed interface Message extends Encodable, NamesSender {
      *
      * @param receiver the {@link dev.grapevine.protocol.MemberHashes#nameTag} of the only member that may accept it; 0 for any
      */
-    record Join(Member self, Address to, int receiver) implements Message {
-        /** Creates a join that any member accepts. */
-        public Join(Member self, Address to) {
-            this(self, to, 0);
-        }
-    }
+    record Join(Member self, Address to, int receiver) implements Message {}
 
     /**
      * Announces new or returned members. The receiver forwards it within its range of name hashes; see {@link

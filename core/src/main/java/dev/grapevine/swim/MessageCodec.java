@@ -47,7 +47,7 @@ final class MessageCodec {
             new Message.PingRequest(0, 0, ADDRESS),
             new Message.Nack(0),
             new Message.ConfirmRequest("", 0, 0),
-            new Message.Join(MEMBER, ADDRESS),
+            new Message.Join(MEMBER, ADDRESS, 0),
             new Message.ObservedAddress(ADDRESS),
             new Message.SyncRequest(0, NONE),
             new Message.SyncSummary(0, 0, 0, 0, NONE, NONE),

@@ -31,7 +31,6 @@ final class PartialView implements ViewStrategy {
     private final Prober prober;
     private final AntiEntropy antiEntropy;
     private final HyParView overlay;
-    private final List<HyParView.Effect> output = new ArrayList<>();
     private final Map<Address, LostNeighbor> lostNeighbors = new LinkedHashMap<>();
     private int joinReceiver; // of the join being sent
     private @Nullable Member sender; // of the current message
@@ -107,28 +106,15 @@ final class PartialView implements ViewStrategy {
         else handle(new Input.Unreachable(member.address()));
     }
 
-    private void join(Address contact, int receiver) {
+    @Override
+    public void join(Address contact, int receiver) {
         joinReceiver = receiver;
         handle(new Input.JoinBy(contact));
     }
 
     @Override
-    public void contactSeed(Address seed, int receiver, boolean udpFailed) {
-        join(seed, receiver);
-        if (!udpFailed) return;
-        Message join = new Message.Join(context.self.member, seed, receiver);
-        context.effects.add(
-                new Membership.Effect.SendByStream(seed, -1, join, 2 * context.settings.maxProbeTimeoutNanos()));
-    }
-
-    @Override
     public @Nullable MemberState nextToProbe() {
         return memberUpdates.nextOnRing(); // neighbors have no member list in common, so there is no shared order
-    }
-
-    @Override
-    public boolean needsAgreement() {
-        return false;
     }
 
     /** Sends changes of this node's own record to its neighbors. No other update needs to spread. */
@@ -185,9 +171,8 @@ final class PartialView implements ViewStrategy {
     // ---- effects ----
 
     private void handle(Input input) {
-        overlay.handle(input, context.nowNanos, output);
-        List<HyParView.Effect> effects = List.copyOf(output);
-        output.clear();
+        List<HyParView.Effect> effects = new ArrayList<>();
+        overlay.handle(input, context.nowNanos, effects);
         for (HyParView.Effect effect : effects) {
             switch (effect) {
                 case HyParView.Effect.Send(Address to, HyParView.Message message) -> send(to, message);

@@ -17,8 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +91,7 @@ final class Prober {
 
     private final MembershipContext context;
     private final SuspicionTracker suspicions;
-    private final Departures departures;
+    private final MemberUpdates memberUpdates;
     private final RttEstimator ownZoneRtt = new RttEstimator();
     private final RttEstimator otherZonesRtt =
             new RttEstimator(); // apart, since its samples are few and may be far longer
@@ -102,11 +100,9 @@ final class Prober {
     private final Map<Integer, Relay> relays = new LinkedHashMap<>();
     private int sequence;
     private @Nullable String provenRelay;
-    private ToLongBiFunction<Member, Member> detour = (relay, target) -> -1;
-    private Predicate<Address> usesTcp = address -> false;
 
-    Prober(MembershipContext context, SuspicionTracker suspicions, Departures departures) {
-        this.departures = departures;
+    Prober(MembershipContext context, SuspicionTracker suspicions, MemberUpdates memberUpdates) {
+        this.memberUpdates = memberUpdates;
         this.context = context;
         this.suspicions = suspicions;
     }
@@ -114,16 +110,6 @@ final class Prober {
     /** Picks a random initial sequence number. */
     void start() {
         sequence = context.random.nextInt(SEQUENCES);
-    }
-
-    /** Prefers relays with a short {@code detour} from now on. */
-    void preferRelays(ToLongBiFunction<Member, Member> detour) {
-        this.detour = detour;
-    }
-
-    /** Labels the evidence of direct probes by the protocol that they take. */
-    void setUsesTcp(Predicate<Address> usesTcp) {
-        this.usesTcp = usesTcp;
     }
 
     // ---- probing ----
@@ -247,7 +233,11 @@ final class Prober {
         }
         probe.udpTimedOut = true;
         probe.timeoutRestarted = false;
-        observe(probe, usesTcp.test(probe.target.address()) ? ProbeType.TCP : ProbeType.UDP, "", ProbeResult.TIMEOUT);
+        observe(
+                probe,
+                context.usesTcp.test(probe.target.address()) ? ProbeType.TCP : ProbeType.UDP,
+                "",
+                ProbeResult.TIMEOUT);
         long timeout = timeout(probe.state);
         if (isReconnect(probe.purpose)) {
             fail(probe);
@@ -280,7 +270,7 @@ final class Prober {
         int count = Math.min(limit, candidates.size());
         // Unsigned, so that an unknown detour counts as the longest.
         Comparator<Member> byDetour =
-                Comparator.comparing(relay -> detour.applyAsLong(relay, probe.target), Long::compareUnsigned);
+                Comparator.comparing(relay -> context.detour.applyAsLong(relay, probe.target), Long::compareUnsigned);
         for (int index = 1; index < count; index++) {
             Member nearest = Collections.min(candidates.subList(index, candidates.size()), byDetour);
             Collections.swap(candidates, index, candidates.indexOf(nearest));
@@ -434,7 +424,7 @@ final class Prober {
         if (!isDirect && probe.udpTimedOut)
             context.effects.add(new Membership.Effect.DirectProbeFailed(state.member.address()));
         probe.callback.accept(true);
-        departures.onAck(probe.target, probe.startedNanos);
+        memberUpdates.departures.onAck(probe.target, probe.startedNanos);
         if (type != ProbeType.INDIRECT && probe.digest != 0)
             context.effects.add(new Membership.Effect.DigestCompared(
                     state.member.address(), ack.digest() == 0, probe.startedNanos));
@@ -509,7 +499,7 @@ final class Prober {
                         request.address(),
                         context.nowNanos + context.settings.probeIntervalNanos()));
         // Whoever has an unknown address may belong to another cluster, and would answer with its identity.
-        if (target != null || !context.view().needsAgreement())
+        if (target != null || !context.needsAgreement())
             context.send(request.address(), new Message.Ping(relaySequence, request.target(), 0));
         // At 80 % of the timeout, as in Lifeguard.
         context.timers.set(new Timer.RelayNack(relaySequence), context.nowNanos + timeout * 4 / 5);
@@ -523,7 +513,7 @@ final class Prober {
     void onConfirmRequest(Message.ConfirmRequest request, ReturnAddress from) {
         MemberState state = context.table.state(request.name());
         if (state == context.self) {
-            suspicions.onSelfSuspected(request.generation(), request.incarnation(), from);
+            memberUpdates.self.onClaim(request.generation(), request.incarnation(), Status.SUSPECT, null, from);
             return;
         }
         if (state == null || state.member.generation() != request.generation()) return;

@@ -1,7 +1,6 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.membership.Member;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -45,6 +44,7 @@ final class ProvidedSeeds {
         this.context = context;
     }
 
+    /** Passes on the addresses of each complete listing that includes this node, and whether it should have all members. */
     void onListing(BiConsumer<Set<Address>, Boolean> listener) {
         listingListener = listener;
     }
@@ -194,8 +194,7 @@ final class ProvidedSeeds {
                 context.nowNanos + SeedList.retryDelayNanos(context, attempts++, isStarting(context.nowNanos)));
     }
 
-    void onResolved(String host, int port, List<Address> sorted) {
-        SeedName name = new SeedName(host, port, List.of());
+    void onResolved(SeedName name, List<Address> sorted) {
         if (!seeds.containsKey(name)) return;
         noteIfAccountedFor();
         if (!sorted.equals(seeds.put(name, sorted))) {
@@ -209,7 +208,7 @@ final class ProvidedSeeds {
         List<Address> unjoined = new ArrayList<>(addresses);
         unjoined.removeIf(this::isJoined);
         for (Address address : sample(unjoined, maxContacts()))
-            context.view().contactSeed(address, 0, attempts >= SeedList.FAST_ATTEMPTS);
+            context.contactSeed(address, 0, attempts >= SeedList.FAST_ATTEMPTS);
     }
 
     // With a partial view most members are unknown, and each join displaces a neighbor.
@@ -229,8 +228,6 @@ final class ProvidedSeeds {
     }
 
     private boolean isJoined(Address address) {
-        if (isOwn(address) || responded.contains(address)) return true;
-        Member member = context.table.addresses.memberAt(address);
-        return member != null && member.isLive();
+        return isOwn(address) || responded.contains(address) || context.table.addresses.isLive(address);
     }
 }

@@ -2,16 +2,13 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.internal.Backoff;
-import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
@@ -25,25 +22,21 @@ final class SeedList {
         /** Configured seeds are retried indefinitely; persisted peers only while this node is alone. */
         final boolean configured;
 
-        final String host;
-        final int port;
-        final boolean needsResolving;
+        final SeedName name;
         List<Address> addresses;
         int receiver; // the name tag of a known peer, whose address may be another's by now; otherwise 0
         int attempts;
         boolean wasReached;
         boolean responded; // set only with a partial view
 
-        Seed(boolean configured, String host, int port, List<Address> addresses) {
+        Seed(boolean configured, SeedName name) {
             this.configured = configured;
-            this.host = host;
-            this.port = port;
-            this.needsResolving = addresses.isEmpty();
-            this.addresses = addresses;
+            this.name = name;
+            addresses = name.literal();
         }
 
-        boolean isSameAs(Seed other) {
-            return host.equals(other.host) && port == other.port;
+        boolean hasHostAndPortOf(SeedName other) {
+            return name.host().equals(other.host()) && name.port() == other.port();
         }
     }
 
@@ -56,11 +49,11 @@ final class SeedList {
     static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
     static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 
+    final ProvidedSeeds provided;
     private final MembershipContext context;
     private final int defaultPort; // this node's own port
     private final List<Seed> seeds = new ArrayList<>();
     private final Set<KnownPeer> knownPeers = new LinkedHashSet<>(); // including those that are configured seeds
-    private final ProvidedSeeds provided;
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
 
     private volatile List<SeedName> unresolved = List.of(); // copied on write
@@ -174,10 +167,9 @@ final class SeedList {
 
     /** Adds seeds, each {@code host:port}, a host or a literal address. Adds none of them if one is malformed. */
     void join(List<String> names) {
-        List<Seed> parsed = new ArrayList<>();
-        for (String name : names) parsed.add(parse(name));
+        List<SeedName> parsed = parse(names);
         long before = configuredCount();
-        for (Seed seed : parsed) add(seed);
+        for (SeedName name : parsed) add(new Seed(true, name));
         if (expectsSeeds || configuredCount() > before) awaitUntilNanos = context.nowNanos + coldStartTimeoutNanos;
         expectsSeeds = false;
     }
@@ -186,37 +178,21 @@ final class SeedList {
         return seeds.stream().filter(seed -> seed.configured).count();
     }
 
-    private Seed parse(String name) {
-        SeedName parsed = SeedName.parse(name, defaultPort);
-        return new Seed(true, parsed.host(), parsed.port(), parsed.literal());
+    private List<SeedName> parse(List<String> names) {
+        return names.stream().map(name -> SeedName.parse(name, defaultPort)).toList();
     }
 
     /** Replaces the seeds from providers. Changes nothing if one is malformed. */
     void provide(MemberCommand.ProvideSeeds command) {
-        provided.set(
-                command,
-                names -> names.stream()
-                        .map(name -> SeedName.parse(name, defaultPort))
-                        .toList(),
-                hasJoined());
+        provided.set(command, this::parse, hasJoined());
         unresolved = unresolved.stream().filter(this::isSeed).toList();
-    }
-
-    /** Passes on the addresses of each complete listing that includes this node, and whether it should have all members. */
-    void onListing(BiConsumer<Set<Address>, Boolean> listener) {
-        provided.onListing(listener);
-    }
-
-    @Nullable
-    List<Address> unreachableProvided() {
-        return provided.unreachable();
     }
 
     /** Handles a process with another key, certificate or cluster name. If it is a seed, this is no cold start. */
     void onMismatch(Address peer) {
         long untilNanos = context.nowNanos + MISMATCH_RETRIES * context.settings.seedRetryNanos();
         boolean isConfigured = context.nowNanos < awaitUntilNanos
-                && !isLive(peer)
+                && !context.table.addresses.isLive(peer)
                 && seeds.stream().anyMatch(seed -> seed.configured && seed.addresses.contains(peer));
         if (isConfigured) awaitUntilNanos = Math.max(awaitUntilNanos, untilNanos);
         if (!provided.keepAwaiting(peer, untilNanos) && !isConfigured) return;
@@ -233,16 +209,12 @@ final class SeedList {
                 : "";
     }
 
-    void onProvidedSeedsDue() {
-        provided.onRetryDue();
-    }
-
     /** Adds members that this node knew earlier. They are tried until it is in a cluster. */
     void addKnownPeers(List<KnownPeer> peers) {
         knownPeers.addAll(peers);
         for (KnownPeer peer : peers) {
             Address address = peer.address();
-            Seed seed = new Seed(false, address.host(), address.port(), List.of(address));
+            Seed seed = new Seed(false, new SeedName(address.host(), address.port(), List.of(address)));
             if (!peer.name().isEmpty()) seed.receiver = MemberHashes.nameTag(peer.name());
             add(seed);
         }
@@ -256,7 +228,7 @@ final class SeedList {
 
     private void add(Seed added) {
         int index = 0;
-        while (index < seeds.size() && !seeds.get(index).isSameAs(added)) index++;
+        while (index < seeds.size() && !seeds.get(index).hasHostAndPortOf(added.name)) index++;
         if (index == seeds.size()) seeds.add(added);
         else if (!seeds.get(index).configured) seeds.set(index, added);
         else if (context.timers.isSet(new Timer.SeedDue(index))) return;
@@ -267,7 +239,8 @@ final class SeedList {
         Seed seed = seeds.get(index);
         if (seed.responded || !seed.configured && seed.attempts >= FAST_ATTEMPTS && context.table.live() > 1) return;
         // A name is resolved before each contact: its old addresses may belong to another application by now.
-        if (seed.needsResolving) context.effects.add(new Membership.Effect.Resolve(seed.host, seed.port));
+        if (seed.name.needsResolving())
+            context.effects.add(new Membership.Effect.Resolve(seed.name.host(), seed.name.port()));
         else contact(seed);
         boolean isAwaited = context.nowNanos < awaitUntilNanos && seed.configured && !seed.wasReached;
         if (isAwaited) seed.wasReached = !isSilent(seed);
@@ -297,8 +270,7 @@ final class SeedList {
     }
 
     private boolean isSeed(SeedName name) {
-        return provided.lists(name)
-                || seeds.stream().anyMatch(seed -> seed.host.equals(name.host()) && seed.port == name.port());
+        return provided.lists(name) || seeds.stream().anyMatch(seed -> seed.hasHostAndPortOf(name));
     }
 
     private void noteLookup(SeedName name, boolean hasFailed) {
@@ -310,13 +282,14 @@ final class SeedList {
     }
 
     void onResolved(String host, int port, List<Address> addresses) {
-        noteLookup(new SeedName(host, port, List.of()), addresses.isEmpty());
+        SeedName name = new SeedName(host, port, List.of());
+        noteLookup(name, addresses.isEmpty());
         if (addresses.isEmpty()) return; // the name of a dead pod; its last address may have been reused
         List<Address> sorted = new ArrayList<>(addresses); // DNS servers rotate their records
         sorted.sort(null);
-        provided.onResolved(host, port, sorted);
+        provided.onResolved(name, sorted);
         for (Seed seed : seeds) {
-            if (!seed.host.equals(host) || seed.port != port || !seed.needsResolving) continue;
+            if (!seed.name.equals(name)) continue;
             seed.addresses = sorted;
             contact(seed);
         }
@@ -327,7 +300,7 @@ final class SeedList {
         for (int contacted = 0; contacted < MAX_CONTACTS && !unjoined.isEmpty(); contacted++) {
             int index = unjoined.size() <= MAX_CONTACTS - contacted ? 0 : context.random.nextInt(unjoined.size());
             Address address = unjoined.remove(index);
-            context.view().contactSeed(address, seed.receiver, seed.attempts >= FAST_ATTEMPTS);
+            context.contactSeed(address, seed.receiver, seed.attempts >= FAST_ATTEMPTS);
         }
     }
 
@@ -335,12 +308,7 @@ final class SeedList {
     private List<Address> unjoinedAddresses(Seed seed) {
         List<Address> unjoined = new ArrayList<>();
         for (Address address : seed.addresses)
-            if (!unjoined.contains(address) && !isLive(address)) unjoined.add(address);
+            if (!unjoined.contains(address) && !context.table.addresses.isLive(address)) unjoined.add(address);
         return unjoined;
-    }
-
-    private boolean isLive(Address address) {
-        Member member = context.table.addresses.memberAt(address);
-        return member != null && member.isLive();
     }
 }

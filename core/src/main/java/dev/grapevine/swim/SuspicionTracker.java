@@ -52,7 +52,7 @@ final class SuspicionTracker {
     SuspicionTracker(MembershipContext context, MemberUpdates memberUpdates) {
         this.context = context;
         this.memberUpdates = memberUpdates;
-        prober = new Prober(context, this, memberUpdates.departures);
+        prober = new Prober(context, this, memberUpdates);
     }
 
     // ---- starting and confirming suspicions ----
@@ -99,16 +99,11 @@ final class SuspicionTracker {
     void onSuspect(Update.Suspect update, ReturnAddress from) {
         MemberState state = context.table.state(update.name());
         if (state == context.self) {
-            onSelfSuspected(update.generation(), update.incarnation(), from);
+            memberUpdates.self.onClaim(update.generation(), update.incarnation(), Status.SUSPECT, null, from);
             return;
         }
         if (state == null || !state.member.isLive() || state.member.generation() != update.generation()) return;
         suspect(state, update.incarnation(), update.reporter(), update.hops(), from);
-    }
-
-    /** Handles a suspicion of this node itself. */
-    void onSelfSuspected(long generation, long incarnation, ReturnAddress from) {
-        memberUpdates.self.onClaim(generation, incarnation, Status.SUSPECT, null, from);
     }
 
     private void suspect(MemberState state, long incarnation, String reporter, int hops, ReturnAddress from) {

@@ -24,22 +24,11 @@ sealed interface ViewStrategy permits FullView, PartialView {
     /** Handles a live member that failed a probe on every path. */
     void onProbeFailed(MemberState member, List<Observation> observations);
 
-    /**
-     * Returns whether all nodes must agree on the member table. Only then are tables compared, and only then is a false
-     * suspicion expensive; a wrongly dropped neighbor is easily replaced.
-     */
-    boolean needsAgreement();
-
     /** Sends an update to the nodes that need it. */
     void disseminate(Update update);
 
-    /**
-     * Sends a join to a seed.
-     *
-     * @param receiver see {@link Message.Join#receiver}
-     * @param udpFailed whether several earlier attempts got no response
-     */
-    void contactSeed(Address seed, int receiver, boolean udpFailed);
+    /** Sends a join in a datagram; see {@link Message.Join#receiver}. */
+    void join(Address contact, int receiver);
 
     /** Starts a graceful leave, and returns the number of gossip rounds that it needs to spread. */
     int beginLeave();

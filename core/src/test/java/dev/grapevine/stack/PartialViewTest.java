@@ -105,7 +105,7 @@ class PartialViewTest {
 
     @Test
     void aNodeLinksToAJoinerAndDisconnectsAOneSidedLink() {
-        assertThat(receive(2, new Message.Join(member(2), address(1))))
+        assertThat(receive(2, new Message.Join(member(2), address(1), 0)))
                 .contains(new HyParView.Message.NeighborReply(true));
         assertThat(neighbors()).containsExactly(address(2));
         assertThat(receive(2, new Message.Ping(1, 0, 5))).isEmpty();
@@ -120,18 +120,18 @@ class PartialViewTest {
 
     @Test
     void viewsStayBoundedUnderManyJoins() {
-        for (int i = 2; i < 5000; i++) receive(i, new Message.Join(member(i), address(1)));
+        for (int i = 2; i < 5000; i++) receive(i, new Message.Join(member(i), address(1), 0));
         assertThat(neighbors()).hasSize(5);
         assertThat(node.membership().passiveView()).hasSize(30);
     }
 
     @Test
     void anotherProcessAtANeighborsAddressIsNotThatNeighbor() {
-        receive(2, new Message.Join(member(2), address(1)));
+        receive(2, new Message.Join(member(2), address(1), 0));
         Member successor = new Member("successor", 9, 0, Status.ALIVE, address(2), Tags.NONE, 1, 1);
         receive(2, new Message.MemberRecord(successor));
         assertThat(node.membership().member("m2")).isNull();
-        receive(2, new Message.Join(successor, address(1)));
+        receive(2, new Message.Join(successor, address(1), 0));
         assertThat(node.membership().member("successor")).isEqualTo(successor);
     }
 
@@ -162,7 +162,7 @@ class PartialViewTest {
 
     @Test
     void aBadPacketIsCountedAndChangesNothing() {
-        receive(2, new Message.Join(member(2), address(1)));
+        receive(2, new Message.Join(member(2), address(1), 0));
         node.handle(new Input.Datagram(address(9), ByteBuffer.wrap(new byte[] {1, 2, 3})), 2, effects);
         assertThat(effects.list()).isEmpty();
         long bad = 0;

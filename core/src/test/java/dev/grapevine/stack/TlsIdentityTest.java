@@ -103,7 +103,7 @@ class TlsIdentityTest {
     @Test
     void aJoinUnderAnotherNameIsRejected() {
         send(TestPackets.typed(
-                new Message.Join(Members.member(3), node.settings().address())));
+                new Message.Join(Members.member(3), node.settings().address(), 0)));
         assertThat(node.transport().badPackets(Reason.IMPERSONATION)).isOne();
         assertThat(node.membership().liveMembers()).isOne();
     }

@@ -42,7 +42,7 @@ class JoinHandlerTest {
     private List<Effect> join(int id) {
         return handle(
                 seed,
-                new Input.Received(ReturnAddress.datagram(address(id)), new Message.Join(member(id), address(0))));
+                new Input.Received(ReturnAddress.datagram(address(id)), new Message.Join(member(id), address(0), 0)));
     }
 
     private List<Effect> tick() {
@@ -184,7 +184,7 @@ class JoinHandlerTest {
                     seed,
                     new Input.Received(ReturnAddress.datagram(address(id)), new Message.Update.Alive(member(id), 0)));
         ReturnAddress stream = new ReturnAddress(address(999), -7);
-        List<Effect> effects = handle(seed, new Input.Received(stream, new Message.Join(member(300), address(0))));
+        List<Effect> effects = handle(seed, new Input.Received(stream, new Message.Join(member(300), address(0), 0)));
         Message.Announce announcement = sent(effects, Message.Announce.class).get(address(999));
         assertThat(announcement.others()).hasSize(201);
     }
@@ -199,7 +199,7 @@ class JoinHandlerTest {
                 new Input.CommandReceived(
                         new MemberCommand.SetListenAddresses(List.of(bridge, reachable), List.of(bridge))));
         ReturnAddress stream = new ReturnAddress(reachable.withPort(50_000), -7);
-        List<Effect> replies = handle(seed, new Input.Received(stream, new Message.Join(joiner.self(), address(0))));
+        List<Effect> replies = handle(seed, new Input.Received(stream, new Message.Join(joiner.self(), address(0), 0)));
         handle(
                 joiner,
                 new Input.Received(
@@ -305,7 +305,7 @@ class JoinHandlerTest {
                 .as("a flat tree, since each hop is slow")
                 .hasSize(8);
         Input retry =
-                new Input.Received(new ReturnAddress(address(3), 1, true), new Message.Join(member(3), address(0)));
+                new Input.Received(new ReturnAddress(address(3), 1, true), new Message.Join(member(3), address(0), 0));
         assertThat(sent(handle(seed, retry), Message.Announce.class)).isEmpty();
         now += 3 * LAN.seedRetryNanos();
         assertThat(sent(handle(seed, retry), Message.Announce.class)).containsOnlyKeys(address(3));

@@ -20,7 +20,7 @@ class MassJoinTest {
     private final DrivenNode seed = DrivenNode.withPeers(200);
 
     private void join(int id) {
-        seed.receive(address(id), new Message.Join(member(id), address(0)));
+        seed.receive(address(id), new Message.Join(member(id), address(0), 0));
     }
 
     @Test
@@ -54,7 +54,7 @@ class MassJoinTest {
         join(1_001);
         join(1_002);
         seed.handle(new Membership.Input.Received(
-                new ReturnAddress(address(1_002), 7), new Message.Join(member(1_002), address(0))));
+                new ReturnAddress(address(1_002), 7), new Message.Join(member(1_002), address(0), 0)));
         assertThat(seed.sentTo(address(1_002), Message.Announce.class)).isEmpty();
     }
 

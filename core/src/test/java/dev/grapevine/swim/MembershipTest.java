@@ -450,7 +450,7 @@ class MembershipTest {
                     new Update.Alive(member(id, 1000, Member.MAX_INCARNATION, Status.ALIVE), 0),
                     new Update.Alive(member(id, Member.MAX_GENERATION, 0, Status.ALIVE), 0),
                     new Message.MemberRecord(member(id, Member.MAX_GENERATION, 0, Status.FAILED)),
-                    new Message.Join(member(id, Member.MAX_GENERATION, 0, Status.ALIVE), address(0)),
+                    new Message.Join(member(id, Member.MAX_GENERATION, 0, Status.ALIVE), address(0), 0),
                     new Message.Announce(
                             0,
                             0,
@@ -481,7 +481,7 @@ class MembershipTest {
     @Test
     void aJoinerWithTheNameOfALiveMemberIsRejected() {
         addMembers(1, 2);
-        List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 2000), address(0)));
+        List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 2000), address(0), 0));
         assertThat(messages(sent, Message.Announce.class)).isEmpty();
         now += 40 * MS;
         assertThat(receive(1, new Message.Ack(pingSequence(sent, 1), node.digest())))
@@ -492,7 +492,7 @@ class MembershipTest {
     @Test
     void aRestartAtAnotherAddressTakesOverOnceTheOldAddressIsSilent() {
         addMembers(1, 2);
-        List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 500), address(0)));
+        List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 500), address(0), 0));
         List<Effect> refused = handle(new Input.StreamFailed(address(1), pingSequence(sent, 1), CloseReason.REFUSED));
         assertThat(kinds(refused)).as("a firewall may have refused").isEmpty();
         List<Effect> silent = runUntil(now + LAN.maxProbeTimeoutNanos());
@@ -508,7 +508,7 @@ class MembershipTest {
         Member refuted = member(1, 1000, 3, Status.ALIVE);
         receive(1, new Message.MemberRecord(refuted));
         for (long end = now + 10 * SECOND; now < end; ) ackAllExcept(99, 99, new ArrayList<>());
-        assertThat(receive(1, new Message.Join(member(1), address(0))))
+        assertThat(receive(1, new Message.Join(member(1), address(0), 0)))
                 .contains(send(1, new Message.MemberRecord(refuted)));
         assertThat(node.member(refuted.name())).isEqualTo(refuted);
     }
@@ -518,7 +518,7 @@ class MembershipTest {
         Address v6 = new Address(0x2001_0db8_0000_0000L, 1, address(1).port(), true);
         Member swapped = member(1).withAddress(v6, 1).withAlternateAddress(address(1));
         receive(1, new Update.Alive(swapped, 0));
-        assertThat(receive(1, new Message.Join(member(1, 400, 0, Status.ALIVE), address(0))))
+        assertThat(receive(1, new Message.Join(member(1, 400, 0, Status.ALIVE), address(0), 0)))
                 .contains(send(1, new Message.MemberRecord(swapped)));
         assertThat(node.member("n1")).isEqualTo(swapped);
     }
@@ -535,7 +535,7 @@ class MembershipTest {
     void aRestartWithAnEarlierClockGetsAHigherGeneration() {
         addMembers(1, 2);
         // It may also be a delayed join of the known process, so the joiner gets the record and decides.
-        assertThat(receive(1, new Message.Join(member(1, 400, 0, Status.ALIVE), address(0))))
+        assertThat(receive(1, new Message.Join(member(1, 400, 0, Status.ALIVE), address(0), 0)))
                 .contains(send(1, new Message.MemberRecord(member(1))));
         assertThat(node.member(member(1).name())).isEqualTo(member(1));
         receive(1, new Message.MemberRecord(member(0, 5000, 0, Status.ALIVE)));
@@ -888,7 +888,7 @@ class MembershipTest {
         long resolves = hour.stream().filter(Effect.Resolve.class::isInstance).count();
         assertThat(resolves).isBetween(300L, 1000L); // without peers: every 8 s, with 50% jitter
         assertThat(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))))
-                .contains(send(5, new Message.Join(member(0), address(5))));
+                .contains(send(5, new Message.Join(member(0), address(5), 0)));
         List<Effect> next = runUntil(now + 20 * SECOND);
         assertThat(messages(next, Message.Join.class))
                 .as("an address is contacted only after a lookup")
@@ -913,9 +913,9 @@ class MembershipTest {
                 new MemberCommand.Join(List.of("127.0.1.1:7000", address(5).toString()))));
         assertThat(node.isJoining()).isTrue();
         handle(new Input.Received(
-                ReturnAddress.datagram(Address.loopback(7000)), new Message.Join(member(0), address(0))));
+                ReturnAddress.datagram(Address.loopback(7000)), new Message.Join(member(0), address(0), 0)));
         assertThat(node.isJoining()).as("the other seed may be a real member").isTrue();
-        handle(new Input.Received(ReturnAddress.datagram(address(5)), new Message.Join(member(0), address(0))));
+        handle(new Input.Received(ReturnAddress.datagram(address(5)), new Message.Join(member(0), address(0), 0)));
         assertThat(node.isJoining()).isFalse();
     }
 
@@ -923,7 +923,7 @@ class MembershipTest {
     void aJoinerReceivesAFewMembersAndItsOwnFailedRecord() {
         addMembers(1, 2);
         receive(2, failed(1, 0));
-        List<Effect> all = receive(1, new Message.Join(member(1), address(0)));
+        List<Effect> all = receive(1, new Message.Join(member(1), address(0), 0));
         assertThat(all)
                 .contains(
                         send(1, admission(member(1), member(0), member(2))),

@@ -24,7 +24,7 @@ class NameConflictTest {
         Member joiner = rival.membership.self();
         node.receive(
                 joiner.address(),
-                new Message.Join(joiner, node.membership.self().address()));
+                new Message.Join(joiner, node.membership.self().address(), 0));
         return node.sentTo(joiner.address(), Message.NameConflict.class).getLast();
     }
 

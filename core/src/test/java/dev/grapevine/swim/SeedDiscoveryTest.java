@@ -109,7 +109,7 @@ class SeedDiscoveryTest {
     void aLostNeighborIsAskedAgainSoThatAPartitionHealsWithoutSeeds() {
         DrivenNode lone = new DrivenNode(member(0), LAN.withPartialView());
         lone.silence(1);
-        lone.receive(address(1), new Message.Join(member(1), address(0)));
+        lone.receive(address(1), new Message.Join(member(1), address(0), 0));
         lone.runUntil(n -> !n.sentTo(address(1), Message.Join.class).isEmpty());
     }
 
