@@ -110,10 +110,6 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         timers.set(sweep, queuedBytes.isEmpty() ? Long.MAX_VALUE : nowNanos + SWEEP_NANOS);
     }
 
-    private void scheduleSweep(long nowNanos) {
-        if (sweep.atNanos() == Long.MAX_VALUE) timers.set(sweep, nowNanos + SWEEP_NANOS);
-    }
-
     // ---- outgoing requests
 
     private void sendRequest(
@@ -150,12 +146,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         int millis = (int) Math.max(1, request.timeoutNanos() / 1_000_000);
         Body.Request body = new Body.Request(
                 id, request.handler(), request.key(), millis, request.depth(), request.payload(), request.headers());
-        if (channel == null) {
-            onRequest(null, body, null, context, effects);
-
-            return;
-        }
-        enqueue(channel, body, bytes, deadlineNanos, context, effects);
+        if (channel == null) onRequest(null, body, null, context, effects);
+        else enqueue(channel, body, bytes, deadlineNanos, context, effects);
     }
 
     private boolean hasRoom(RpcChannel channel, int bytes, long capacityBytes) {
@@ -284,7 +276,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
         channel.add(body, bytes, deadlineNanos);
-        scheduleSweep(context.nowNanos());
+        if (sweep.atNanos() == Long.MAX_VALUE) timers.set(sweep, context.nowNanos() + SWEEP_NANOS);
         channel.flush(context, effects);
     }
 

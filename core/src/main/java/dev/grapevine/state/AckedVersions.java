@@ -35,12 +35,7 @@ final class AckedVersions {
         }
     }
 
-    /** Asks the members that have not acknowledged this version. */
-    Watches.Watch ask(Origin origin, long version) {
-        return ask(origin, version, new BitSet());
-    }
-
-    /** Likewise, but asks the {@code deferred} ones only if the others do not suffice. */
+    /** Asks the members that have not acknowledged this version; the {@code deferred} ones only if the others do not suffice. */
     Watches.Watch ask(Origin origin, long version, BitSet deferred) {
         return watches.start(VersionVector.of(origin, version), 0, membersWith(origin, version), deferred, acks -> {
             for (int i = acks.nextSetBit(0); i >= 0; i = acks.nextSetBit(i + 1)) onAck(origin, i, version);

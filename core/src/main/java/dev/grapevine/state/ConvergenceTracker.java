@@ -41,10 +41,6 @@ final class ConvergenceTracker {
         return context.nowNanos < untilNanos;
     }
 
-    private List<Origin> origins() {
-        return List.of(context.nodeStateOrigin, context.sharedOrigin);
-    }
-
     void onLocalWrite(Origin origin) {
         long nanos = context.nowNanos;
         // Ages count only from when tracking starts, so until then the latest write stands for all.
@@ -59,7 +55,7 @@ final class ConvergenceTracker {
 
     /** A member that has just arrived is not known to have the writes that all earlier ones confirmed. */
     void onViewChanged() {
-        for (Origin origin : origins()) if (!context.view.isFull(upToDate(origin))) onLocalWrite(origin);
+        for (Origin origin : context.localOrigins()) if (!context.view.isFull(upToDate(origin))) onLocalWrite(origin);
     }
 
     void onNewOrigins() {
@@ -72,9 +68,9 @@ final class ConvergenceTracker {
     }
 
     void ask() {
-        for (Origin origin : origins())
+        for (Origin origin : context.localOrigins())
             if (!context.view.isFull(upToDate(origin)))
-                running.add(acked.ask(origin, context.store.visibleVersion(origin)));
+                running.add(acked.ask(origin, context.store.visibleVersion(origin), new BitSet()));
     }
 
     /** Takes new acks into account. */

@@ -25,17 +25,8 @@ final class CounterLedger {
 
     private final Map<Long, Line> lines = new TreeMap<>(); // by the id of the run
     private long watermark;
-    private CounterTotals sum;
+    private CounterTotals sum = CounterTotals.NONE;
     private long folds;
-
-    CounterLedger() {
-        this(0, CounterTotals.NONE);
-    }
-
-    private CounterLedger(long watermark, CounterTotals sum) {
-        this.watermark = watermark;
-        this.sum = sum;
-    }
 
     long watermark() {
         return watermark;
@@ -122,7 +113,9 @@ final class CounterLedger {
 
     /** @throws MalformedPacketException if the bytes are not what {@link #write} wrote */
     static CounterLedger read(ByteBuffer from) {
-        CounterLedger ledger = new CounterLedger(Wire.varint(from, CounterRun.MAX_TIMESTAMP), CounterTotals.read(from));
+        CounterLedger ledger = new CounterLedger();
+        ledger.watermark = Wire.varint(from, CounterRun.MAX_TIMESTAMP);
+        ledger.sum = CounterTotals.read(from);
         ledger.folds = Wire.varint(from, MAX_FOLDS);
         for (long count = Wire.varint(from, from.remaining()); count > 0; count--)
             ledger.lines.put(

@@ -42,7 +42,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     }
 
     Entry visitFields(Fields f, StateKey key) {
-        return visitFields(f, key, context.visitFields(f));
+        return visitFields(f, key, context.visitFields(f), false);
     }
 
     /** Visits the form on disk, which also says which values this node has seen expire. */
@@ -50,12 +50,8 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return visitFields(f, key, context.visitFields(f), true);
     }
 
-    /** Visits the siblings of an entry with this version vector. */
-    Entry visitFields(Fields f, StateKey key, VersionVector vector) {
-        return visitFields(f, key, vector, false);
-    }
-
-    private Entry visitFields(Fields f, StateKey key, VersionVector vector, boolean isStored) {
+    /** Visits the siblings of an entry with this version vector; {@code isStored} for the form on disk. */
+    Entry visitFields(Fields f, StateKey key, VersionVector vector, boolean isStored) {
         // Node state has exactly one origin, its owner's. A shared entry has only shared origins.
         for (int i = 0; i < vector.size() && f.isReading(); i++)
             f.check(vector.origin(i).node().equals(key.owner()) && (key.isShared() || vector.size() == 1));

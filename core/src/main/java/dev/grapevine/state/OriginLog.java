@@ -1,9 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.wire.Hash;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -123,13 +121,5 @@ final class OriginLog {
     static long digest(long origin, long maxVersion, int outOfOrderHash) {
         if (maxVersion == 0 && outOfOrderHash == 0) return 0;
         return Hash.join(origin, outOfOrderHash == 0 ? maxVersion : Hash.join(maxVersion, outOfOrderHash));
-    }
-
-    @Override
-    public String toString() {
-        List<Long> versions = new ArrayList<>();
-        for (VersionIndex.Cursor slot = slots.after(0); slot.next(); ) versions.add(slot.version());
-        return origin + " maxVersion " + maxVersion + " required " + requiredVersion + " complete " + complete
-                + " collected " + collected + " slots " + versions;
     }
 }

@@ -199,13 +199,9 @@ final class OriginLogRegistry {
      * time.
      */
     VersionVector ages(long nowNanos) {
-        Map<Origin, Long> ages = new TreeMap<>();
-        for (OriginLog log : all())
-            if (log.isRetired())
-                ages.put(
-                        log.origin,
-                        1 + Math.max(0, nowNanos - retiredSinceNanos.getOrDefault(log.origin, nowNanos)) / 1_000_000);
-        return VersionVector.of(ages);
+        return vector(log -> log.isRetired()
+                ? 1 + Math.max(0, nowNanos - retiredSinceNanos.getOrDefault(log.origin, nowNanos)) / 1_000_000
+                : 0);
     }
 
     /** Adopts another node's {@link #ages}. */
@@ -227,10 +223,6 @@ final class OriginLogRegistry {
         List<OriginLog> all = new ArrayList<>(activeCount);
         logs.forEach(all::add);
         return all;
-    }
-
-    List<Origin> origins() {
-        return all().stream().map(log -> log.origin).toList();
     }
 
     /** Returns how many logs have been created so far. */

@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.ProtocolContext;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -73,6 +74,10 @@ final class ReplicaContext {
     /** Returns the origin with which this node writes that key. */
     Origin originFor(StateKey key) {
         return key.isShared() ? sharedOrigin : nodeStateOrigin;
+    }
+
+    List<Origin> localOrigins() {
+        return List.of(nodeStateOrigin, sharedOrigin);
     }
 
     boolean isLocalOrigin(long origin) {

@@ -67,7 +67,7 @@ final class Scuttlebutt {
 
     /** Returns a hash of the visible values; 0 while nodes with the same updates may still show different ones. */
     private int contentDigest() {
-        return rounds.isIdle() && context.store.isSettled()
+        return rounds.isIdle() && !context.store.visible.hasInherited()
                 ? OriginLogRegistry.fold(context.store.contentHash()) | 1
                 : 0;
     }
@@ -141,10 +141,6 @@ final class Scuttlebutt {
         request(from, digests.versions());
         // Replying to a message without buckets could cause an endless exchange of such messages.
         if (digests.buckets() > 0) push(from, digests.versions(), digests.buckets(), digests.listed());
-    }
-
-    void onMessage(Address from, Request request) {
-        deltas.request(from, OriginVersion.byOrigin(request.versions()));
     }
 
     // ---- requests and pushes ----

@@ -65,7 +65,7 @@ public record Segment(Origin origin, long from, long to, long requiredVersion, l
                 Value value = single.value().visitFields(f);
                 return f.isReading() ? Entry.ofSingleWrite(new Sibling(writer, itemVersion, timestamp, value)) : state;
             }
-            Entry read = state.visitFields(f, visited, state.context().visitFields(f, kind - TIMESTAMPED_WRITE));
+            Entry read = state.visitFields(f, visited, state.context().visitFields(f, kind - TIMESTAMPED_WRITE), false);
             f.check(!f.isReading() || read.context().covers(writer, itemVersion));
             return read;
         }

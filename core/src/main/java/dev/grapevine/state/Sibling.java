@@ -72,10 +72,6 @@ public record Sibling(Origin origin, long version, long timestamp, Value value, 
         return new Sibling(origin, version, timestamp, Value.DELETED, deadlineMillis, false);
     }
 
-    Sibling withValue(Value loaded) {
-        return new Sibling(origin, version, timestamp, loaded, deadlineMillis, isExpired);
-    }
-
     Sibling withDot(Origin newOrigin, long newVersion) {
         return new Sibling(newOrigin, newVersion, timestamp, value, deadlineMillis, isExpired);
     }

@@ -111,9 +111,8 @@ final class SizeLimit {
         boolean isControl = Namespaces.isControl(key);
         if (!isOver(isControl)) return true;
         Entry local = context.store.entryOf(key);
-        if (StateUsage.bytes(
-                        key, local.merge(remote, (origin, version) -> context.store.visibleVersion(origin) >= version))
-                <= StateUsage.bytes(key, local)) return true;
+        if (StateUsage.bytes(key, local.merge(remote, context.store::isCompleted)) <= StateUsage.bytes(key, local))
+            return true;
         if (!hasOverflowed)
             context.publish(new StateEvent.CapacityExceeded(usage.totalBytes(isControl), own.bytes(isControl)));
         hasOverflowed = true;

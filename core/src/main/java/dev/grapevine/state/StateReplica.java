@@ -284,7 +284,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             }
 
             case Digests digests -> scuttlebutt.onMessage(from, digests);
-            case Request request -> scuttlebutt.onMessage(from, request);
+            case Request request -> deltas.request(from, StateMessage.OriginVersion.byOrigin(request.versions()));
             case Delta delta -> deltas.onDelta(from, delta);
             case Watch watch -> watches.onMessage(from, watch, counters::agrees);
             case StateMessage.Stable stable -> stability.onStable(stable);
@@ -634,8 +634,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         for (OriginLog log : store.logs.all()) {
             if (!log.origin.equals(context.sharedOrigin) && !adopted.test(log.origin.hash())) continue;
 
-            long version = log.complete;
-            if (version > 0) ranges.add(new SequenceRange(log.origin.hash(), 1, version));
+            if (log.complete > 0) ranges.add(new SequenceRange(log.origin.hash(), 1, log.complete));
         }
         return ranges;
     }

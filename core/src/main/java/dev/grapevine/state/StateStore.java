@@ -63,14 +63,6 @@ public final class StateStore {
         void onReplaced(StateKey key, Entry before, Entry after);
     }
 
-    StateStore() {
-        this(TombstoneCollector.SPARE_ORIGINS);
-    }
-
-    StateStore(int spareOrigins) {
-        this(spareOrigins, 0);
-    }
-
     StateStore(int spareOrigins, long hashSecret) {
         visible = new VisibleEntries(hashSecret);
         ids = new IdMap(hashSecret);
@@ -130,11 +122,6 @@ public final class StateStore {
         return visible.valuesHash();
     }
 
-    /** Returns whether no node state of an ended process is still visible. */
-    boolean isSettled() {
-        return !visible.hasInherited();
-    }
-
     /** Returns the version up to which every update of {@code origin} is visible or was overwritten. */
     public long visibleVersion(Origin origin) {
         OriginLog log = logs.get(origin);
@@ -142,12 +129,12 @@ public final class StateStore {
     }
 
     boolean hasSeen(VersionVector vector) {
-        return vector.isCoveredBy((origin, version) -> visibleVersion(origin) >= version);
+        return vector.isCoveredBy(this::isCompleted);
     }
 
     /** Returns a copy of the known origins. */
     public Collection<Origin> origins() {
-        return logs.origins();
+        return logs.all().stream().map(log -> log.origin).toList();
     }
 
     // ---- merged state ----
@@ -207,9 +194,8 @@ public final class StateStore {
         return String.join(", ", shown) + (more > 0 ? " and " + more + " more" : "");
     }
 
-    private boolean isCompleted(Origin origin, long version) {
-        OriginLog log = logs.get(origin);
-        return log != null && log.complete >= version;
+    boolean isCompleted(Origin origin, long version) {
+        return visibleVersion(origin) >= version;
     }
 
     // ---- local writes ----

@@ -54,7 +54,7 @@ final class StorageCodec {
 
     /** Decodes a value of node state, which has no dot on disk. */
     static Sibling nodeState(byte type, byte[] value) {
-        if (type == NODE_STATE) return Sibling.PROTOTYPE.withValue(Value.of(value));
+        if (type == NODE_STATE) return new Sibling(Sibling.PROTOTYPE.origin(), 1, 0, Value.of(value));
         long deadline = value.length < Long.BYTES ? 0 : ByteBuffer.wrap(value).getLong();
         if (deadline <= 0 || deadline > Sibling.MAX_DEADLINE_MILLIS)
             throw new MalformedPacketException(Reason.BAD_VALUE, 0);

@@ -49,6 +49,7 @@ final class VisibleEntries {
         return isInherited(key) ? Entry.ABSENT : table.get(key);
     }
 
+    /** Returns whether node state of an ended process is still visible. */
     boolean hasInherited() {
         return !inherited.isEmpty();
     }

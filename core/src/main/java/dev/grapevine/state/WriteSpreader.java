@@ -73,7 +73,7 @@ final class WriteSpreader {
     boolean spread() {
 
         boolean wasBroadcast = true;
-        for (Origin origin : List.of(context.nodeStateOrigin, context.sharedOrigin)) {
+        for (Origin origin : context.localOrigins()) {
             OriginLog log = store.logs.get(origin);
             Writer writer = writer(origin.hash());
             if (log == null || log.maxVersion == writer.spreadVersion) continue;
@@ -122,7 +122,7 @@ final class WriteSpreader {
 
     /** Hands the writes that were left to gossip to the other zones, since gossip seldom crosses. */
     void onRound() {
-        for (Origin origin : List.of(context.nodeStateOrigin, context.sharedOrigin)) {
+        for (Origin origin : context.localOrigins()) {
             OriginLog log = store.logs.get(origin);
             if (log == null || !writer(origin.hash()).isLeftToGossip) continue;
             writer(origin.hash()).isLeftToGossip = false;

@@ -115,7 +115,7 @@ class BandwidthLimitTest {
     @Test
     void aReconciliationThatWaitsForTheLimitDoesNotTimeOut() {
         List<StateStore> stores =
-                Stream.generate(() -> new StateStore(0)).limit(2).toList();
+                Stream.generate(() -> Stores.empty(0)).limit(2).toList();
         StateStore source = stores.getFirst();
         for (int i = 0; i < 2; i++) {
             StateKey key = StateKey.shared("m", "k" + i);
@@ -134,7 +134,7 @@ class BandwidthLimitTest {
     void updatesThatArrivedOutOfOrderGoOnlyToPeersThatLackThem() {
         Origin writer = Origin.writer(77);
         StateKey key = StateKey.shared("m", "k");
-        StateStore source = new StateStore(0);
+        StateStore source = Stores.empty(0);
         for (int i = 0; i < 2; i++) source.put(writer, key, null, Value.of(new byte[1]), 0);
         node.receive(
                 1,

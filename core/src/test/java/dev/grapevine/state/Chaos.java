@@ -88,7 +88,7 @@ final class Chaos {
         StateCluster cluster = new StateCluster(
                 settings,
                 seed,
-                Stream.generate(() -> new StateStore(spareOrigins)).limit(nodes).toList());
+                Stream.generate(() -> Stores.empty(spareOrigins)).limit(nodes).toList());
         cluster.datagramBytes = 400;
         RandomGenerator random = cluster.random();
         cluster.network.loss(random.nextDouble() * (hasDuplicates ? 0.25 : 0.5));
@@ -96,7 +96,7 @@ final class Chaos {
         cluster.network.delay(200_000, 1_000_000 + random.nextLong((hasDuplicates ? 4 : 2) * INTERVAL));
         for (int i = 0; i < nodes; i++) cluster.skewMillis[i] = random.nextLong(200_000) - 100_000;
         List<Snapshot> disks = new ArrayList<>();
-        for (int i = 0; i < nodes; i++) disks.add(Stores.snapshot(new StateStore()));
+        for (int i = 0; i < nodes; i++) disks.add(Stores.snapshot(Stores.empty()));
         for (int round = 0; round < rounds; round++) {
             for (int i = random.nextInt(4); i > 0; i--) write(cluster, 4);
             if (mix == Mix.LOSS_AND_BURSTS && random.nextInt(3) == 0) burst(cluster);
@@ -107,7 +107,7 @@ final class Chaos {
                 case 5 -> cluster.crash(random.nextInt(nodes));
                 case 6, 7, 8 -> {
                     int node = random.nextInt(nodes);
-                    StateStore store = new StateStore(spareOrigins);
+                    StateStore store = Stores.empty(spareOrigins);
                     if (random.nextBoolean()) disks.get(node).fill(store);
                     cluster.restart(node, store);
                 }
@@ -122,7 +122,7 @@ final class Chaos {
         }
         cluster.network.loss(0);
         cluster.heal();
-        for (int i = 0; i < nodes; i++) if (!cluster.up[i]) cluster.restart(i, new StateStore(spareOrigins));
+        for (int i = 0; i < nodes; i++) if (!cluster.up[i]) cluster.restart(i, Stores.empty(spareOrigins));
         cluster.runUntilConverged(300 * StateCluster.SECOND);
         checkNothingIsLost(cluster);
         return cluster;

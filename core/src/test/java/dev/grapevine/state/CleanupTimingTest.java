@@ -82,7 +82,7 @@ class CleanupTimingTest {
     @Test
     void peersCannotMakeANodeScanItsCountersMoreThanOnceAnInterval() {
         var context = new ReplicaContext(
-                "a", 1, StateCluster.settings(INTERVAL), Members.random(1), new StateStore(), event -> {});
+                "a", 1, StateCluster.settings(INTERVAL), Members.random(1), Stores.empty(), event -> {});
         context.begin(node);
         var counters = new CounterCompactor(context, new Watches(context, new Outbox(context, effect -> {})));
         long noSteps = 1;

@@ -27,7 +27,7 @@ class ConcurrentReadsIT {
     private static final Origin WRITER = new Origin("a", 1, true);
     private static final int STABLE_KEYS = 8;
 
-    private final StateStore store = new StateStore();
+    private final StateStore store = Stores.empty();
     private final Map<String, Function<String, byte @Nullable []>> readers = new ConcurrentHashMap<>();
     private final AtomicLong finishedStep = new AtomicLong();
 

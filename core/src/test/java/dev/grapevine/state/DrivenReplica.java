@@ -32,7 +32,7 @@ final class DrivenReplica implements ProtocolContext {
 
     DrivenReplica(long bytesPerSecond) {
         var settings = new StateSettings(INTERVAL, 100_000 * INTERVAL, bytesPerSecond);
-        replica = new StateReplica("n0", 1000, settings, Members.random(1), new StateStore());
+        replica = new StateReplica("n0", 1000, settings, Members.random(1), Stores.empty());
         setPeers(Members.member(1), Members.member(2), Members.member(3));
     }
 

@@ -20,7 +20,7 @@ class FollowersTest {
     private static final int WRITES = 2 * WINDOW_WRITES;
 
     private final ReplicaContext writer = new ReplicaContext(
-            "a", 1, StateCluster.settings(SECOND / 5), new SplittableRandom(1), new StateStore(), event -> {});
+            "a", 1, StateCluster.settings(SECOND / 5), new SplittableRandom(1), Stores.empty(), event -> {});
     private final Outbox outbox = new Outbox(writer, effect -> {});
     private final Followers followers = new Followers(writer, outbox);
 

@@ -31,7 +31,7 @@ class ManyRestartsTest {
         long baselineBytesSent = 0;
         for (int restart = 1; restart <= RESTARTS; restart++) {
             if (restart <= 20 || restart % 20 == 0) cluster.restartFromDisk(0);
-            else cluster.restart(0, new StateStore());
+            else cluster.restart(0, Stores.empty());
             cluster.runFor(2 * INTERVAL);
             long before = cluster.bytes;
             for (int key = 0; key < 4; key++) write(key % 2 == 0 ? "lx" : "mx", "k" + key, restart % 10);

@@ -46,7 +46,7 @@ class ModelCheckTest {
 
         World(boolean isLww) {
             this.isLww = isLww;
-            for (int i = 0; i < NODES; i++) stores[i] = new StateStore(0);
+            for (int i = 0; i < NODES; i++) stores[i] = Stores.empty(0);
         }
 
         private World(World original) {
@@ -70,7 +70,7 @@ class ModelCheckTest {
             for (StateStore store : stores) {
                 text.append('|').append(dots(store.entries()));
                 TreeSet<String> logs = new TreeSet<>();
-                for (OriginLog log : store.logs.all()) logs.add(log.toString());
+                for (OriginLog log : store.logs.all()) logs.add(describe(log));
                 text.append(logs);
             }
             text.append(delayed.to);
@@ -332,5 +332,12 @@ class ModelCheckTest {
     private static void runReplicas(World world) {
         new StateCluster(StateCluster.settings(StateCluster.SECOND / 5), 1, List.of(world.stores))
                 .runFor(60 * StateCluster.SECOND);
+    }
+
+    private static String describe(OriginLog log) {
+        List<Long> versions = new ArrayList<>();
+        for (VersionIndex.Cursor slot = log.slotsAfter(0); slot.next(); ) versions.add(slot.version());
+        return log.origin + " maxVersion " + log.maxVersion + " required " + log.requiredVersion + " complete "
+                + log.complete + " collected " + log.collected + " slots " + versions;
     }
 }

@@ -16,7 +16,7 @@ class PurgeTest {
     @Test
     @Tag("slow")
     void underSteadyExpiryOneMemberKeepsTheDeletesBounded() {
-        List<StateStore> stores = List.of(new StateStore(), new StateStore());
+        List<StateStore> stores = List.of(Stores.empty(), Stores.empty());
         String map = Namespaces.lwwMap("x");
         for (StateStore store : stores)
             for (int i = 0; i < LwwTombstones.MAX_TOMBSTONES; i++)

@@ -56,7 +56,7 @@ class ReconciliationCostTest {
     }
 
     private static StateStore store(Snapshot snapshot) {
-        StateStore store = new StateStore();
+        StateStore store = Stores.empty();
         snapshot.fill(store);
         return store;
     }

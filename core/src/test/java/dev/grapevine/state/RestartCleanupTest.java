@@ -19,7 +19,7 @@ class RestartCleanupTest {
         StateKey key = StateKey.shared("m", "k");
         for (int run = 0; run < 10; run++) {
             // Unlike in restartFromDisk, the member list does not change after the state is restored.
-            cluster.restart(0, new StateStore());
+            cluster.restart(0, Stores.empty());
             cluster.nodes[0].enablePersistence();
             cluster.submit(0, new StateCommand.Restore(List.copyOf(cluster.disks[0].values()), true, false));
             assertThat(cluster.nodes[0].store().entryOf(key).context().size()).isLessThanOrEqualTo(MAX_ENDED_ORIGINS);
@@ -32,7 +32,7 @@ class RestartCleanupTest {
         Origin ended = cluster.nodes[1].nodeStateOrigin();
         cluster.put(1, cluster.nodeStateKey(1, "role"), new byte[1]);
         cluster.runFor(SECOND);
-        cluster.restart(1, new StateStore());
+        cluster.restart(1, Stores.empty());
         cluster.runFor(20 * SECOND);
         assertThat(cluster.published).contains(new StateEvent.NodeStateExpired(ended.node(), ended.runId(), 1));
     }

@@ -26,7 +26,7 @@ class SiblingLimitTest {
 
     @Test
     void aLoserStaysBeatenWhenAMemberWithASlowClockReplacesTheWinner() {
-        List<StateStore> stores = List.of(new StateStore(), new StateStore(), new StateStore());
+        List<StateStore> stores = List.of(Stores.empty(), Stores.empty(), Stores.empty());
         stores.get(0).put(Origin.writer(0), LWW, null, Value.of(new byte[] {0}), 30);
         stores.get(1).put(Origin.writer(1), LWW, null, Value.of(new byte[] {1}), 20);
         stores.get(2).merge(LWW, stores.get(0).entryOf(LWW));
@@ -53,8 +53,8 @@ class SiblingLimitTest {
 
     @Test
     void aDropIsPassedOnIfAConcurrentWriteHasMadeRoom() {
-        StateStore here = new StateStore();
-        StateStore there = new StateStore();
+        StateStore here = Stores.empty();
+        StateStore there = Stores.empty();
         for (int i = 0; i < 3; i++) {
             if (i == 2) there.put(Origin.writer(9), MULTI, null, Value.of(new byte[1]), 0);
             Entry before = there.entryOf(MULTI);

@@ -72,7 +72,7 @@ final class StateCluster {
     private long lastCommandId;
 
     StateCluster(int size, StateSettings settings, long seed) {
-        this(settings, seed, Stream.generate(StateStore::new).limit(size).toList());
+        this(settings, seed, Stream.generate(Stores::empty).limit(size).toList());
     }
 
     /** Creates one node for each store, which the node starts with. */
@@ -131,7 +131,7 @@ final class StateCluster {
 
     /** Restarts a node from its simulated disk. The first call for a node enables persistence. */
     void restartFromDisk(int node) {
-        start(node, new StateStore());
+        start(node, Stores.empty());
         nodes[node].enablePersistence();
         List<StorageRecord> disk = List.copyOf(disks[node].values());
         inject(node, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));

@@ -114,7 +114,7 @@ class StateClusterTest {
             cluster.runFor(INTERVAL / 3);
             if (round % 3 != 0) continue;
             int restarted = cluster.random().nextInt(5);
-            StateStore disk = new StateStore();
+            StateStore disk = Stores.empty();
             Stores.snapshot(cluster.nodes[restarted].store()).fill(disk);
             cluster.restart(restarted, disk);
         }
@@ -213,7 +213,7 @@ class StateClusterTest {
         Origin writer = cluster.updates.getLast().origin();
         Segment.Item item = new Segment.Item(2, last, cluster.nodes[2].store().get(last));
         cluster.runFor(5 * SECOND);
-        cluster.restart(2, new StateStore());
+        cluster.restart(2, Stores.empty());
         Segment forged = new Segment(writer, 0, 2, 0, 0, List.of(item));
         StateMessage message = new StateMessage.Delta(List.of(forged), false);
         cluster.inject(1, new Input.Received<>(StateCluster.address(2), message));
@@ -228,7 +228,7 @@ class StateClusterTest {
     void aReplicationWaitDoesNotCompleteBeforeTheNodeHasJoined() {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL), 1);
         cluster.partition(0, 0, 1);
-        cluster.start(2, new StateStore()); // without a disk, it only knows itself
+        cluster.start(2, Stores.empty()); // without a disk, it only knows itself
         cluster.joiningNode = 2;
         cluster.put(2, cluster.nodeStateKey(2, "role"), utf8("db"));
         for (int members = -1; members <= 0; members++) cluster.awaitReplication(2, cluster.updates.getLast(), members);
@@ -324,7 +324,7 @@ class StateClusterTest {
         cluster.put(2, key, utf8("old"));
         cluster.runFor(5 * SECOND);
         StateStore staleStore = Stores.copy(cluster.nodes[2].store(), TombstoneCollector.SPARE_ORIGINS);
-        cluster.restart(2, new StateStore());
+        cluster.restart(2, Stores.empty());
         cluster.runFor(5 * SECOND);
         cluster.put(1, key, utf8("new"));
         cluster.runFor(60 * SECOND);
@@ -371,17 +371,17 @@ class StateClusterTest {
         cluster.put(0, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), utf8("kept"));
         cluster.runFor(5 * SECOND);
         StateStore staleStore = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
-        cluster.restart(0, new StateStore());
-        cluster.restart(3, new StateStore());
+        cluster.restart(0, Stores.empty());
+        cluster.restart(3, Stores.empty());
         cluster.runFor(5 * SECOND);
         cluster.remove(1, key);
         cluster.put(2, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), utf8("new"));
         cluster.runFor(5 * SECOND);
-        cluster.restart(1, new StateStore());
+        cluster.restart(1, Stores.empty());
         cluster.runFor(120 * SECOND);
         assertThat(cluster.nodes[2].store().logs.all()).hasSize(1);
         for (int node = 0; replaced && node < 3; node++) {
-            cluster.restart(node, new StateStore());
+            cluster.restart(node, Stores.empty());
             cluster.runFor(5 * SECOND);
         }
         cluster.restart(3, staleStore);
@@ -398,13 +398,13 @@ class StateClusterTest {
         cluster.put(0, key, utf8("old"));
         cluster.runFor(5 * SECOND);
         StateStore staleStore = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
-        cluster.restart(0, new StateStore());
-        cluster.restart(3, new StateStore());
+        cluster.restart(0, Stores.empty());
+        cluster.restart(3, Stores.empty());
         cluster.runFor(5 * SECOND);
         cluster.remove(1, key);
         cluster.runFor(120 * SECOND);
         cluster.partition(0, 0, 1, 1);
-        cluster.restart(2, new StateStore());
+        cluster.restart(2, Stores.empty());
         cluster.restart(3, staleStore);
         cluster.runFor(15 * SECOND);
         assertThat(cluster.nodes[2].store().get(key).hasValue()).isTrue();
@@ -453,7 +453,7 @@ class StateClusterTest {
         cluster.crash(0);
         cluster.runFor(SECOND);
         cluster.published.clear();
-        cluster.start(0, new StateStore());
+        cluster.start(0, Stores.empty());
         cluster.inject(0, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));
         cluster.membershipChanged();
         cluster.published.clear();
@@ -471,7 +471,7 @@ class StateClusterTest {
                 .allMatch(event -> event instanceof StateEvent.Changed changed
                         && changed.key().equals(last)
                         && !changed.after().hasValue());
-        cluster.restart(0, new StateStore()); // with an empty disk
+        cluster.restart(0, Stores.empty()); // with an empty disk
         cluster.runFor(60 * SECOND);
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isZero();
     }
@@ -560,7 +560,7 @@ class StateClusterTest {
         int restarts = TestRuns.size(160, 400);
         for (int restart = 0; restart < restarts; restart++) {
             int node = restart % 3;
-            StateStore store = new StateStore();
+            StateStore store = Stores.empty();
             if (restartMode.equals("with its disk"))
                 Stores.snapshot(cluster.nodes[node].store()).fill(store);
             cluster.restart(node, store);

@@ -11,8 +11,8 @@ class StateStoreTest {
 
     @Test
     void aCollectedDeleteIsRepeatedForANodeWithTheOldValue() {
-        StateStore local = new StateStore();
-        StateStore remote = new StateStore(); // partitioned from the local store after the first merge
+        StateStore local = Stores.empty();
+        StateStore remote = Stores.empty(); // partitioned from the local store after the first merge
         local.put(LOCAL, KEY, null, Value.of(new byte[] {1}), 0);
         remote.merge(KEY, local.entryOf(KEY));
         local.remove(LOCAL, KEY, null);
@@ -38,7 +38,7 @@ class StateStoreTest {
 
     @Test
     void manyTombstonesAreCollectedInStepsAndOneThatWasRewrittenMeanwhileStays() {
-        StateStore store = new StateStore();
+        StateStore store = Stores.empty();
         for (int i = 0; i < 3 * TombstoneCollector.MAX_KEYS_PER_STEP; i++) {
             StateKey key = i == 0 ? KEY : StateKey.shared("mx", "" + i);
             store.put(LOCAL, key, null, Value.of(new byte[1]), 0);

@@ -13,7 +13,7 @@ class StoreMemoryIT {
     @Test
     void anEntryWithAllIndexesTakesLessThan170Bytes() {
         long emptyBytes = usedBytes();
-        StateStore store = new StateStore();
+        StateStore store = Stores.empty();
         for (int i = 0; i < ENTRIES; i++) {
             StateKey key = StateKey.shared("lx", "key-" + (10_000_000 + i));
             store.put(Origin.writer(i % 3), key, null, Value.of(new byte[32]), 1L << 56);

@@ -30,6 +30,14 @@ final class Stores {
 
     private Stores() {}
 
+    static StateStore empty() {
+        return empty(TombstoneCollector.SPARE_ORIGINS);
+    }
+
+    static StateStore empty(int spareOrigins) {
+        return new StateStore(spareOrigins, 0);
+    }
+
     /** Returns a snapshot of a store, including other nodes' state. */
     static Snapshot snapshot(StateStore store) {
         List<KeyedEntry> items = new ArrayList<>();
@@ -42,7 +50,7 @@ final class Stores {
 
     /** Returns an independent deep copy without listeners. */
     static StateStore copy(StateStore store, int spareOrigins) {
-        StateStore copy = new StateStore(spareOrigins);
+        StateStore copy = Stores.empty(spareOrigins);
         Map<Object, Object> copies = new IdentityHashMap<>();
         try {
             copyFields(store, copy, copies);

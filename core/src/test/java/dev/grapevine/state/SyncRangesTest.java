@@ -13,7 +13,7 @@ class SyncRangesTest {
     private final DrivenReplica newcomer = new DrivenReplica(1_000_000);
 
     private static void deliver(DrivenReplica node, int... versions) {
-        StateStore writer = new StateStore(0);
+        StateStore writer = Stores.empty(0);
         for (int i = 1; i <= 5; i++) writer.put(REMOTE, StateKey.shared("m", "k" + i), null, Value.of(new byte[1]), 0);
         for (int version : versions) {
             StateKey key = StateKey.shared("m", "k" + version);

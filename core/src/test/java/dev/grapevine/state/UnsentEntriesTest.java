@@ -45,7 +45,7 @@ class UnsentEntriesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void whatIsCollectedDuringTheSessionStillOverwritesThePeersValue(boolean isDelete) {
-        StateStore peer = new StateStore();
+        StateStore peer = Stores.empty();
         peer.merge(KEY, OLD);
         store.merge(KEY, OLD);
         node.command(new StateCommand.Write(KEY, isDelete ? null : new byte[2], null, false));
