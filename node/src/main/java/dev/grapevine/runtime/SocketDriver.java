@@ -152,6 +152,15 @@ public final class SocketDriver implements Driver {
         if (!submit(() -> runner.command(command, onDone))) completion.accept(rejection());
     }
 
+    /** Waits for the result of a command, and throws its failure unwrapped. */
+    public Object call(Command command) {
+        try {
+            return command(command).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
     // Errors are wrapped as by a dependent stage.
     private static <T> void convert(Object outcome, Function<Object, T> conversion, CompletableFuture<T> result) {
         try {

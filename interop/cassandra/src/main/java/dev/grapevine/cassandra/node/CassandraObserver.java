@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -176,12 +175,7 @@ public final class CassandraObserver implements AutoCloseable {
      * @throws RejectedException if the observer is closed
      */
     public ClusterSnapshot snapshot() {
-        try {
-            return host.command(new CassandraCommand.GetSnapshot(), ClusterSnapshot.class::cast)
-                    .join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
-        }
+        return (ClusterSnapshot) host.call(new CassandraCommand.GetSnapshot());
     }
 
     /** Waits for outstanding responses, so that no node fails to deliver one, and then releases the port. */

@@ -32,7 +32,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -133,13 +132,13 @@ public final class RedisNode implements AutoCloseable {
     /** Returns all nodes, the local one first. */
     @SuppressWarnings("unchecked")
     public List<RedisMember> members() {
-        return (List<RedisMember>) execute(new RedisCommand.Members());
+        return (List<RedisMember>) host.call(new RedisCommand.Members());
     }
 
     /** Returns warnings for an operator, such as uncovered slots. */
     @SuppressWarnings("unchecked")
     public List<String> warnings() {
-        return (List<String>) execute(new RedisCommand.Warnings());
+        return (List<String>) host.call(new RedisCommand.Warnings());
     }
 
     /**
@@ -150,24 +149,24 @@ public final class RedisNode implements AutoCloseable {
      */
     @SuppressWarnings("unchecked")
     public List<RedisEvent.ClusterEvent> why(String node) {
-        return (List<RedisEvent.ClusterEvent>) execute(new RedisCommand.Why(node));
+        return (List<RedisEvent.ClusterEvent>) host.call(new RedisCommand.Why(node));
     }
 
     /** Returns the master that owns a key; empty if its slot is unassigned. */
     @SuppressWarnings("unchecked")
     public Optional<RedisMember> ownerOf(String key) {
-        return (Optional<RedisMember>) execute(new RedisCommand.OwnerOf(Slots.of(key)));
+        return (Optional<RedisMember>) host.call(new RedisCommand.OwnerOf(Slots.of(key)));
     }
 
     /** Returns the counters of sent, received and invalid messages. */
     @SuppressWarnings("unchecked")
     public Map<String, Long> metrics() {
-        return (Map<String, Long>) execute(new RedisCommand.Metrics());
+        return (Map<String, Long>) host.call(new RedisCommand.Metrics());
     }
 
     /** Publishes a message to a channel's subscribers on all nodes, without acknowledgement. */
     public void publish(String channel, String message) {
-        execute(new RedisCommand.Publish(
+        host.call(new RedisCommand.Publish(
                 ByteBuffer.wrap(channel.getBytes(StandardCharsets.UTF_8)),
                 ByteBuffer.wrap(message.getBytes(StandardCharsets.UTF_8))));
     }
@@ -226,15 +225,6 @@ public final class RedisNode implements AutoCloseable {
                         + " use a new node with an empty data directory for each cluster");
         } catch (TimeoutException | ExecutionException e) {
             // No seed responds, but the members known from before may.
-        }
-    }
-
-    private Object execute(RedisCommand command) {
-        try {
-            return host.command(command).join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof RuntimeException cause) throw cause;
-            throw e;
         }
     }
 

@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
@@ -129,13 +128,13 @@ public final class SerfNode implements AutoCloseable {
     /** Returns all known members, including the local node. */
     public List<SerfMember> members() {
         @SuppressWarnings("unchecked")
-        List<SerfMember> members = (List<SerfMember>) await(command(new SerfCommand.Members(), List.class));
+        List<SerfMember> members = (List<SerfMember>) host.call(new SerfCommand.Members());
         return members;
     }
 
     /** Returns the clocks, queue depths, health score and metrics. */
     public SerfStats stats() {
-        return await(command(new SerfCommand.Stats(), SerfStats.class));
+        return (SerfStats) host.call(new SerfCommand.Stats());
     }
 
     /** Broadcasts a user event that may be coalesced. Completes when the event has been queued. */
@@ -231,11 +230,8 @@ public final class SerfNode implements AutoCloseable {
         return Duration.ofNanos(deadlineNanos - (System.nanoTime() - startNanos));
     }
 
-    private void onEvent(Event event) {
-        if (event instanceof SerfEvent published) onSerfEvent(published); // other events only feed the metrics
-    }
-
-    private void onSerfEvent(SerfEvent published) {
+    private void onEvent(Event machineEvent) {
+        if (!(machineEvent instanceof SerfEvent published)) return; // other events only feed the metrics
         switch (published) {
             case SerfEvent.SnapshotLine(var line) -> {
                 if (snapshot != null) snapshot.add(line);
@@ -273,15 +269,6 @@ public final class SerfNode implements AutoCloseable {
             return null;
         } catch (IOException e) {
             return "Failed to write keyring file: " + e.getMessage();
-        }
-    }
-
-    private static <T> T await(CompletableFuture<T> future) {
-        try {
-            return future.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof RuntimeException cause) throw cause;
-            throw e;
         }
     }
 
