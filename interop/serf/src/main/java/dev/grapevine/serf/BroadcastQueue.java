@@ -198,9 +198,7 @@ final class BroadcastQueue {
     int prune(int max) {
         int dropped = 0;
         while (broadcasts.size() > max) {
-            Broadcast last = broadcasts.pollLast();
-            if (last == null) break;
-            drop(last);
+            drop(broadcasts.removeLast());
             dropped++;
         }
         return dropped;

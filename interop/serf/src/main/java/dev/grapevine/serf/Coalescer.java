@@ -52,13 +52,12 @@ final class Coalescer {
         context.timers.set(Timer.Singleton.FLUSH_USER_EVENTS, Math.min(userQuantumNanos, quiescentDeadline));
     }
 
-    void flush(boolean userEvents) {
-        if (userEvents) {
-            for (List<SerfEvent.UserEventReceived> pending : userEventsByName.values())
-                pending.forEach(context::publish);
-            userEventsByName.clear();
-            return;
-        }
+    void flushUserEvents() {
+        for (List<SerfEvent.UserEventReceived> pending : userEventsByName.values()) pending.forEach(context::publish);
+        userEventsByName.clear();
+    }
+
+    void flushMembers() {
         EnumMap<SerfEvent.MemberEventType, List<SerfEvent.MemberChange>> byChange =
                 new EnumMap<>(SerfEvent.MemberEventType.class);
         for (Pending pending : members.values()) {
@@ -73,11 +72,5 @@ final class Coalescer {
         }
         members.clear();
         byChange.forEach((change, list) -> context.publish(new SerfEvent.MembersChanged(change, List.copyOf(list))));
-    }
-
-    /** Publishes all pending events at shutdown. */
-    void flushAll() {
-        flush(false);
-        flush(true);
     }
 }

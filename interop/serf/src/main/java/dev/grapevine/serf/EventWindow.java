@@ -1,6 +1,7 @@
 package dev.grapevine.serf;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,11 +21,7 @@ final class EventWindow<T> {
 
     private record Slot<T>(long lTime, Set<T> seen) {}
 
-    private final List<@Nullable Slot<T>> slots = new ArrayList<>();
-
-    EventWindow() {
-        for (int i = 0; i < SLOTS; i++) slots.add(null);
-    }
+    private final List<@Nullable Slot<T>> slots = new ArrayList<>(Collections.nCopies(SLOTS, null));
 
     /** Records {@code id} at {@code lTime} and returns whether it is new. {@code now} is the current Lamport time. */
     boolean add(long lTime, long now, T id) {

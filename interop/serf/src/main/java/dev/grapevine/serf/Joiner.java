@@ -12,6 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -35,24 +37,22 @@ final class Joiner {
     /** The state of one join command. */
     private static final class Attempt {
         final long id;
-        final boolean ignoreOld;
+        final SerfCommand.Join command;
         final Deque<Address> waiting = new ArrayDeque<>();
         final Map<String, String> resolving = new LinkedHashMap<>(); // host:port to the target as specified
         final List<String> failures = new ArrayList<>();
         int running;
         int reached;
 
-        Attempt(long id, boolean ignoreOld) {
+        Attempt(long id, SerfCommand.Join command) {
             this.id = id;
-            this.ignoreOld = ignoreOld;
+            this.command = command;
         }
     }
 
-    private record Pending(long id, SerfCommand.Join command) {}
-
     private final SerfContext context;
-    private final Deque<Pending> queued = new ArrayDeque<>();
-    private final Map<String, Address> reconnectAddresses = new LinkedHashMap<>();
+    private final Deque<Attempt> queued = new ArrayDeque<>();
+    private final SequencedMap<String, Address> reconnectAddresses = new LinkedHashMap<>();
     private final Set<String> resolvingForRejoin = new LinkedHashSet<>();
     private @Nullable Attempt current;
     private boolean isolated;
@@ -65,7 +65,7 @@ final class Joiner {
 
     /** Returns whether the current join command ignores user events from before the join. */
     boolean ignoresOld() {
-        return current != null && current.ignoreOld;
+        return current != null && current.command.ignoreOld();
     }
 
     void stop() {
@@ -87,17 +87,16 @@ final class Joiner {
     }
 
     void join(long id, SerfCommand.Join command) {
-        queued.add(new Pending(id, command));
+        queued.add(new Attempt(id, command));
         nextCommand();
     }
 
     private void nextCommand() {
         if (current != null) return;
-        Pending pending = queued.poll();
-        if (pending == null) return;
-        Attempt attempt = new Attempt(pending.id, pending.command.ignoreOld());
+        Attempt attempt = queued.poll();
+        if (attempt == null) return;
         current = attempt;
-        for (String target : pending.command.targets()) {
+        for (String target : attempt.command.targets()) {
             String endpoint = target.substring(target.indexOf('/') + 1);
             Address literal = Address.parse(endpoint, context.settings.bindPort);
             if (literal != null) {
@@ -116,9 +115,7 @@ final class Joiner {
     private static @Nullable String validate(String hostAndPort) {
         int colon = hostAndPort.lastIndexOf(':');
         String port = hostAndPort.substring(colon + 1);
-        boolean numeric = !port.isEmpty() && port.length() < 6;
-        for (int i = 0; numeric && i < port.length(); i++) numeric = port.charAt(i) >= '0' && port.charAt(i) <= '9';
-        if (!numeric || Integer.parseInt(port) > 0xFFFF) return "invalid port: " + port;
+        if (!port.matches("[0-9]{1,5}") || Integer.parseInt(port) > 0xFFFF) return "invalid port: " + port;
         return colon == 0 ? "lookup : no such host" : null;
     }
 
@@ -176,21 +173,16 @@ final class Joiner {
 
     /** Formats the errors as Serf does. */
     private static String summary(List<String> failures) {
-        StringBuilder text = new StringBuilder();
-        text.append(failures.size())
-                .append(failures.size() == 1 ? " error" : " errors")
-                .append(" occurred:\n");
+        String count = failures.size() + (failures.size() == 1 ? " error" : " errors");
+        StringBuilder text = new StringBuilder(count + " occurred:\n");
         for (String failure : failures) text.append("\t* ").append(failure).append('\n');
         return text.append('\n').toString();
     }
 
     /** Remembers an address for reconnect attempts. */
     private void rememberAddress(String name, Address address) {
-        String key = name.isEmpty() ? address.toString() : name;
-        reconnectAddresses.remove(key);
-        reconnectAddresses.put(key, address);
-        if (reconnectAddresses.size() > MAX_RECONNECT_ADDRESSES)
-            reconnectAddresses.remove(reconnectAddresses.keySet().iterator().next());
+        reconnectAddresses.putLast(name.isEmpty() ? address.toString() : name, address);
+        if (reconnectAddresses.size() > MAX_RECONNECT_ADDRESSES) reconnectAddresses.pollFirstEntry();
     }
 
     /**
@@ -228,16 +220,12 @@ final class Joiner {
     /** Starts or stops the isolation retries after a membership change. */
     void checkIsolation() {
         if (stopped) return;
-        boolean hasPeers = context.members.hasOthersAlive();
+        Optional<MemberTable.Entry> firstPeer = context.members.alivePeers().findFirst();
         Timer timer = Timer.Singleton.ISOLATION;
-        if (hasPeers) {
+        if (firstPeer.isPresent()) {
             if (isolated) {
                 isolated = false;
-                for (MemberTable.Entry entry : context.members.all()) {
-                    if (entry.status != MemberStatus.ALIVE || context.isSelf(entry.name)) continue;
-                    context.publish(new SerfEvent.Reconnected(entry.name));
-                    break;
-                }
+                context.publish(new SerfEvent.Reconnected(firstPeer.get().name));
             }
             isolationAttempts = 0;
             context.timers.cancel(timer);

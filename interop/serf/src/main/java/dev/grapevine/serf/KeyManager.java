@@ -167,19 +167,13 @@ final class KeyManager {
         List<String> keys = new ArrayList<>();
         for (Bytes installed : context.keyring.keys())
             keys.add(Base64.getEncoder().encodeToString(installed.array()));
+        String primary = keys.getFirst();
         int total = keys.size();
         while (true) {
             String warning = keys.size() == total
                     ? ""
                     : "truncated key list response, showing first " + keys.size() + " of " + total + " keys";
-            Bytes payload = new SerfMessage.KeyResponse(
-                            true,
-                            warning,
-                            List.copyOf(keys),
-                            Base64.getEncoder()
-                                    .encodeToString(
-                                            context.keyring.keys().get(0).array()))
-                    .encode();
+            Bytes payload = new SerfMessage.KeyResponse(true, warning, List.copyOf(keys), primary).encode();
             Bytes response = new SerfMessage.QueryResponse(query.lTime(), query.id(), context.settings.name, 0, payload)
                     .encode();
             if (response.size() <= context.settings.queryResponseSizeLimit || keys.isEmpty()) {

@@ -5,7 +5,6 @@ import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.SerfMessage;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the graceful leave and force-leave, and tracks broadcasts whose completion a command depends on. Source:
@@ -30,9 +29,8 @@ final class LeaveCoordinator {
         LEFT
     }
 
-    /** A broadcast in progress. Without {@code onTimeout}, {@code onSent} also runs on a timeout. */
-    private record PendingBroadcast(
-            Runnable onSent, @Nullable Runnable onTimeout) {}
+    /** A broadcast in progress. Exactly one of its callbacks runs. */
+    private record PendingBroadcast(Runnable onSent, Runnable onTimeout) {}
 
     private final SerfContext context;
     private final Map<Long, PendingBroadcast> pendingBroadcasts = new LinkedHashMap<>();
@@ -53,26 +51,24 @@ final class LeaveCoordinator {
     }
 
     /** Tracks a broadcast until the broadcast timeout. Returns the operation id to pass to {@link #finished}. */
-    long trackBroadcast(Runnable onSent, @Nullable Runnable onTimeout) {
+    long trackBroadcast(Runnable onSent, Runnable onTimeout) {
         long operation = nextOperation++;
         pendingBroadcasts.put(operation, new PendingBroadcast(onSent, onTimeout));
         context.timers.set(
-                Timer.Kind.BROADCAST_TIMEOUT.of(operation), context.now() + context.settings.broadcastTimeoutNanos);
+                new Timer.BroadcastTimeout(operation), context.now() + context.settings.broadcastTimeoutNanos);
         return operation;
     }
 
     void finished(long operation) {
         PendingBroadcast pending = pendingBroadcasts.remove(operation);
         if (pending == null) return;
-        context.timers.cancel(Timer.Kind.BROADCAST_TIMEOUT.of(operation));
+        context.timers.cancel(new Timer.BroadcastTimeout(operation));
         pending.onSent.run();
     }
 
     void timedOut(long operation) {
         PendingBroadcast pending = pendingBroadcasts.remove(operation);
-        if (pending == null) return;
-        if (pending.onTimeout == null) pending.onSent.run();
-        else pending.onTimeout.run();
+        if (pending != null) pending.onTimeout.run();
     }
 
     void forceLeave(long id, String node, boolean prune) {
@@ -122,14 +118,8 @@ final class LeaveCoordinator {
      * spread.
      */
     private void sendDirectly(Bytes intent) {
-        for (Node peer :
-                context.nodes.sample(MAX_DIRECT_SENDS, node -> !context.isSelf(node.name) && isAlive(node.name)))
+        for (Node peer : context.nodes.sample(MAX_DIRECT_SENDS, node -> context.members.isAlivePeer(node.name)))
             context.outbox.sendUser(peer.address.address(), intent);
-    }
-
-    private boolean isAlive(String name) {
-        MemberTable.Entry entry = context.members.get(name);
-        return entry != null && entry.status == MemberStatus.ALIVE;
     }
 
     /**
@@ -168,7 +158,8 @@ final class LeaveCoordinator {
             return;
         }
         if (phase != Phase.PROPAGATE) return;
-        context.coalescer.flushAll();
+        context.coalescer.flushMembers();
+        context.coalescer.flushUserEvents();
         context.snapshotter.writeClock();
         phase = Phase.LEFT;
         context.complete(leaveCommand, SerfCommand.Done.DONE);

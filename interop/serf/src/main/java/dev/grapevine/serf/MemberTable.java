@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,10 +92,18 @@ final class MemberTable {
         return list;
     }
 
+    /** Whether the member is alive and is not the local node. */
+    boolean isAlivePeer(String name) {
+        Entry entry = members.get(name);
+        return entry != null && entry.status == MemberStatus.ALIVE && !context.isSelf(name);
+    }
+
+    Stream<Entry> alivePeers() {
+        return members.values().stream().filter(entry -> isAlivePeer(entry.name));
+    }
+
     boolean hasOthersAlive() {
-        for (Entry entry : members.values())
-            if (entry.status == MemberStatus.ALIVE && !context.isSelf(entry.name)) return true;
-        return false;
+        return alivePeers().findAny().isPresent();
     }
 
     private void emit(SerfEvent.MemberEventType change, Entry entry, Evidence evidence) {
@@ -266,8 +275,7 @@ final class MemberTable {
         Entry entry = members.get(name);
         if (entry == null || lTime == null || entry.status == MemberStatus.ALIVE) return;
         Node node = context.nodes.get(name);
-        boolean gone = node == null || node.state == PushPull.State.DEAD || node.state == PushPull.State.LEFT;
-        if (gone) erase(entry, " (forced)", "pruned by an operator at Lamport time " + lTime);
+        if (node == null || node.isGone()) erase(entry, " (forced)", "pruned by an operator at Lamport time " + lTime);
         else context.warn("not pruning " + name + ": it is alive");
     }
 

@@ -179,7 +179,7 @@ final class Memberlist {
         for (Node node : context.nodes.sampleGone(1, this::isRecentlyDead)) context.outbox.gossipToDead(node);
         List<Node> targets = context.nodes.gossipOrder.next(
                 context.settings.timings.gossipNodes(), node -> !node.isGone() && !context.isSelf(node.name));
-        context.outbox.gossip(targets, context.nodes.size());
+        context.outbox.gossip(targets);
     }
 
     private boolean isRecentlyDead(Node node) {

@@ -9,7 +9,6 @@ import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Timings;
 import dev.grapevine.serf.types.Versions;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,14 +73,14 @@ final class MergeRules {
         int port = alive.port() == 0 ? context.settings.bindPort : alive.port();
         NodeAddress address = NodeAddress.of(alive.addr(), port);
         Versions versions = Versions.of(alive.vsn());
-        if (alive.node().isEmpty() || address == null || versions == null || alive.incarnation() == MAX_INCARNATION) {
-            dropped++;
-            return;
-        }
-        if (versions.protocolMin() == 0
+        if (alive.node().isEmpty()
+                || address == null
+                || versions == null
+                || alive.incarnation() == MAX_INCARNATION
+                || versions.protocolMin() == 0
                 || versions.protocolMax() == 0
                 || versions.protocolMin() > versions.protocolMax()
-                || !context.delegate.allows(alive.node(), address, alive.meta())) {
+                || !context.delegate.allows(alive.node())) {
             dropped++;
             return;
         }
@@ -113,7 +112,7 @@ final class MergeRules {
         }
         if (self) {
             boolean same = alive.incarnation() == node.incarnation
-                    && Objects.equals(orEmpty(alive.meta()), orEmpty(node.meta))
+                    && orEmpty(alive.meta()).equals(orEmpty(node.meta))
                     && versions.equals(node.versions);
             if (!same) refute(node, alive.incarnation());
             return;
@@ -132,7 +131,7 @@ final class MergeRules {
                 alive.incarnation(), alive.node(), address.ip(), address.port(), alive.meta(), alive.vsn());
         context.outbox.broadcast(rebroadcast, node.name, onSent);
         boolean rejoined = node.isGone();
-        boolean changed = !Objects.equals(orEmpty(node.meta), orEmpty(alive.meta()));
+        boolean changed = !orEmpty(node.meta).equals(orEmpty(alive.meta()));
         node.incarnation = alive.incarnation();
         node.meta = alive.meta();
         node.versions = versions;
@@ -248,12 +247,11 @@ final class MergeRules {
     }
 
     /** Broadcasts the local node's dead message and stops refuting. Returns false if it has already left. */
-    boolean leave() {
-        if (leaving) return false;
+    void leave() {
+        if (leaving) return;
         leaving = true;
         Node self = context.nodes.get(context.settings.name);
         if (self != null) dead(new Message.Dead(self.incarnation, self.name, self.name));
-        return true;
     }
 
     /** Returns the current alive message of the local node. */

@@ -71,12 +71,12 @@ final class Outbox {
      * Sends a message with as much piggybacked gossip as fits; {@code n} is the cluster size. An unknown address gets
      * no gossip: it may be a spoofed source, and the transmissions would be wasted.
      */
-    void sendWithGossip(Address to, Message message, int n) {
+    void sendWithGossip(Address to, Message message) {
         Bytes first = encode(message);
         List<Bytes> parts = new ArrayList<>();
         parts.add(first);
         int budget = PACKET_BYTES - first.size() - COMPOUND_HEADER_BYTES - codec.overheadBytes();
-        if (context.nodes.containsAddress(to)) fill(to, n, null, true, budget, parts);
+        if (context.nodes.containsAddress(to)) fill(to, null, true, budget, parts);
         send(to, parts, false);
     }
 
@@ -103,11 +103,11 @@ final class Outbox {
     }
 
     /** Runs a gossip round, sending one packet to each target. */
-    void gossip(List<Node> targets, int n) {
+    void gossip(List<Node> targets) {
         int budget = PACKET_BYTES - COMPOUND_HEADER_BYTES - codec.overheadBytes();
         for (Node target : targets) {
             List<Bytes> parts = new ArrayList<>();
-            fill(target.address.address(), n, targets.size() > 1 ? target.name : null, false, budget, parts);
+            fill(target.address.address(), targets.size() > 1 ? target.name : null, false, budget, parts);
             if (parts.isEmpty()) continue;
             send(target.address.address(), parts, target.versions.protocolMax() >= 5);
         }
@@ -121,7 +121,7 @@ final class Outbox {
         List<Bytes> serfMessages = new ArrayList<>();
         for (BroadcastQueue serfQueue : context.queues)
             used += serfQueue.peek(0, COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
-        for (Bytes message : serfMessages) parts.add(userMessage(message));
+        for (Bytes message : serfMessages) parts.add(encode(new Message.User(message)));
         if (!parts.isEmpty()) send(target.address.address(), parts, target.versions.protocolMax() >= 5);
     }
 
@@ -130,9 +130,9 @@ final class Outbox {
      * large ones fit. memberlist gives membership strict priority: after a thousand joins it would fill every packet
      * for a minute, which delays events and lets a leaving node's dead message overtake its intent.
      */
-    private void fill(
-            Address to, int n, @Nullable String recipient, boolean piggybacked, int budget, List<Bytes> parts) {
+    private void fill(Address to, @Nullable String recipient, boolean piggybacked, int budget, List<Bytes> parts) {
         if (budget <= 0) return;
+        int n = context.nodes.size();
         int remaining = budget;
         if (context.queues.stream().anyMatch(serfQueue -> serfQueue.size() > 0))
             remaining -=
@@ -150,15 +150,8 @@ final class Outbox {
                     ? serfQueue.peek(skipped, COMPOUND_PART_BYTES + 1, budget - used, serfMessages)
                     : serfQueue.take(n, skipped, COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
         }
-        for (Bytes message : serfMessages) parts.add(userMessage(message));
+        for (Bytes message : serfMessages) parts.add(encode(new Message.User(message)));
         return used;
-    }
-
-    private static Bytes userMessage(Bytes payload) {
-        byte[] message = new byte[1 + payload.size()];
-        message[0] = Message.USER;
-        System.arraycopy(payload.array(), 0, message, 1, payload.size());
-        return Bytes.of(message);
     }
 
     /** Sends the parts in one packet, or in several if they exceed the limit of a compound message. */

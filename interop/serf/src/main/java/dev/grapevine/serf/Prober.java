@@ -99,10 +99,9 @@ final class Prober {
         current = probe;
         Message.Ping ping = ping(probe.seqNo, target.name);
         if (target.state == PushPull.State.SUSPECT) pingSuspect(target, ping);
-        else context.outbox.sendWithGossip(target.address.address(), ping, context.nodes.size());
-        context.timers.set(
-                Timer.Kind.PROBE_TIMEOUT.of(probe.seqNo), now + context.settings.timings.probeTimeoutNanos());
-        context.timers.set(Timer.Kind.PROBE_END.of(probe.seqNo), probe.deadlineNanos);
+        else context.outbox.sendWithGossip(target.address.address(), ping);
+        context.timers.set(new Timer.ProbeTimeout(probe.seqNo), now + context.settings.timings.probeTimeoutNanos());
+        context.timers.set(new Timer.ProbeEnd(probe.seqNo), probe.deadlineNanos);
     }
 
     /** Sends a suspect message ahead of the ping, so that the refutation is piggybacked on the ack. */
@@ -148,7 +147,7 @@ final class Prober {
                     local.ip(),
                     local.port(),
                     context.settings.name);
-            context.outbox.sendWithGossip(relay.address.address(), request, context.nodes.size());
+            context.outbox.sendWithGossip(relay.address.address(), request);
         }
         if (target.versions.protocolMax() >= 3 && probe.deadlineNanos > context.now()) {
             probe.tcpFallbackSent = true;
@@ -173,24 +172,20 @@ final class Prober {
 
     /** Returns the evidence of a failed probe. Nacks are anonymous, so only their number is known. */
     private List<Observation> observations(Probe probe) {
+        String self = context.settings.name;
         long elapsed = context.now() - probe.sentNanos;
         List<Observation> observations = new ArrayList<>();
-        observations.add(new Observation(
-                context.settings.name, ProbeType.UDP, "", ProbeResult.TIMEOUT, probe.sentNanos, elapsed));
+        observations.add(new Observation(self, ProbeType.UDP, "", ProbeResult.TIMEOUT, probe.sentNanos, elapsed));
         ProbeResult outcome = probe.nacks == probe.relays.size() ? ProbeResult.NACK : ProbeResult.TIMEOUT;
         for (String relay : probe.relays)
-            observations.add(new Observation(
-                    context.settings.name, ProbeType.INDIRECT, relay, outcome, probe.sentNanos, elapsed));
+            observations.add(new Observation(self, ProbeType.INDIRECT, relay, outcome, probe.sentNanos, elapsed));
         if (probe.tcpFallbackSent)
-            observations.add(new Observation(
-                    context.settings.name, ProbeType.TCP, "", ProbeResult.TIMEOUT, probe.sentNanos, elapsed));
+            observations.add(new Observation(self, ProbeType.TCP, "", ProbeResult.TIMEOUT, probe.sentNanos, elapsed));
         return observations;
     }
 
-    private void succeeded(Probe probe) {
-        current = null;
-        context.timers.cancel(Timer.Kind.PROBE_TIMEOUT.of(probe.seqNo));
-        context.timers.cancel(Timer.Kind.PROBE_END.of(probe.seqNo));
+    private void succeeded() {
+        cancel();
         adjustHealthScore(-1);
         tickIfMissed();
     }
@@ -207,7 +202,7 @@ final class Prober {
         if (probe == null || probe.seqNo != seqNo) return;
         context.memberlistWarn("Was able to connect to " + probe.target.name
                 + " over TCP but UDP probes failed, network may be misconfigured");
-        succeeded(probe);
+        succeeded();
     }
 
     /** Cancels the current probe after a local pause, since its outcome says nothing about the target. */
@@ -215,15 +210,14 @@ final class Prober {
         Probe probe = current;
         if (probe == null) return;
         current = null;
-        context.timers.cancel(Timer.Kind.PROBE_TIMEOUT.of(probe.seqNo));
-        context.timers.cancel(Timer.Kind.PROBE_END.of(probe.seqNo));
+        context.timers.cancel(new Timer.ProbeTimeout(probe.seqNo));
+        context.timers.cancel(new Timer.ProbeEnd(probe.seqNo));
     }
 
     void onPing(Message.Ping ping, Address from) {
         if (!ping.node().isEmpty() && !context.isSelf(ping.node())) return;
         Address to = source(ping.sourceAddr(), ping.sourcePort(), from);
-        context.outbox.sendWithGossip(
-                to, new Message.Ack(ping.seqNo(), context.delegate.ackPayload(to)), context.nodes.size());
+        context.outbox.sendWithGossip(to, new Message.Ack(ping.seqNo(), context.delegate.ackPayload(to)));
     }
 
     private static Address source(@Nullable Bytes ip, int port, Address from) {
@@ -238,16 +232,15 @@ final class Prober {
         long seq = nextSeqNo();
         Address requester = source(request.sourceAddr(), request.sourcePort(), from);
         forwards.put(seq, new Forward(requester, request.seqNo(), request.nack()));
-        context.timers.set(
-                Timer.Kind.FORWARD_TIMEOUT.of(seq), context.now() + context.settings.timings.probeTimeoutNanos());
-        context.outbox.sendWithGossip(target.address(), ping(seq, request.node()), context.nodes.size());
+        context.timers.set(new Timer.ForwardTimeout(seq), context.now() + context.settings.timings.probeTimeoutNanos());
+        context.outbox.sendWithGossip(target.address(), ping(seq, request.node()));
     }
 
     void onForwardTimeout(long seq) {
         verifications.remove(seq);
         Forward forward = forwards.remove(seq);
         if (forward != null && forward.nack)
-            context.outbox.sendWithGossip(forward.requester, new Message.Nack(forward.seqNo), context.nodes.size());
+            context.outbox.sendWithGossip(forward.requester, new Message.Nack(forward.seqNo));
     }
 
     void onAck(Message.Ack ack) {
@@ -255,19 +248,18 @@ final class Prober {
         if (probe != null && probe.seqNo == ack.seqNo()) {
             if (probe.direct)
                 context.delegate.onPingComplete(probe.target, context.now() - probe.sentNanos, ack.payload());
-            succeeded(probe);
+            succeeded();
             return;
         }
         Forward forward = forwards.remove(ack.seqNo());
         if (forward != null) {
-            context.timers.cancel(Timer.Kind.FORWARD_TIMEOUT.of(ack.seqNo()));
-            context.outbox.sendWithGossip(
-                    forward.requester, new Message.Ack(forward.seqNo, null), context.nodes.size());
+            context.timers.cancel(new Timer.ForwardTimeout(ack.seqNo()));
+            context.outbox.sendWithGossip(forward.requester, new Message.Ack(forward.seqNo, null));
             return;
         }
         Message.Alive verified = verifications.remove(ack.seqNo());
         if (verified != null) {
-            context.timers.cancel(Timer.Kind.FORWARD_TIMEOUT.of(ack.seqNo()));
+            context.timers.cancel(new Timer.ForwardTimeout(ack.seqNo()));
             context.rules.alive(verified, true);
         }
     }
@@ -283,8 +275,7 @@ final class Prober {
         for (Message.Alive pending : verifications.values()) if (pending.node().equals(alive.node())) return;
         long seq = nextSeqNo();
         verifications.put(seq, alive);
-        context.timers.set(
-                Timer.Kind.FORWARD_TIMEOUT.of(seq), context.now() + context.settings.timings.probeTimeoutNanos());
+        context.timers.set(new Timer.ForwardTimeout(seq), context.now() + context.settings.timings.probeTimeoutNanos());
         context.outbox.send(address.address(), ping(seq, alive.node()), false);
     }
 }

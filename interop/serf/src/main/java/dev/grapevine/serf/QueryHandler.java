@@ -2,7 +2,6 @@ package dev.grapevine.serf;
 
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
-import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.types.NodeAddress;
@@ -57,9 +56,7 @@ final class QueryHandler {
 
     /** Returns the default query timeout for the current cluster size. */
     long defaultTimeoutNanos() {
-        int live = 0;
-        for (Node node : context.nodes.all())
-            if (node.state == PushPull.State.ALIVE || node.state == PushPull.State.SUSPECT) live++;
+        int live = context.nodes.liveCount();
         return context.settings.timings.gossipNanos() * 16 * (long) Math.ceil(Math.log10(live + 1.0));
     }
 
@@ -71,14 +68,16 @@ final class QueryHandler {
         long timeout = query.timeoutNanos() > 0 ? query.timeoutNanos() : defaultTimeoutNanos();
         long id = query.id() > 0 ? query.id() : context.random.nextInt(Integer.MAX_VALUE);
         SerfMessage.Query message = message(context.settings, query, context.queryClock.time(), id, timeout);
-        String error = sizeError(context.settings, message);
-        if (error != null) return new CommandRejectedException(RejectionReason.TOO_LARGE, error);
         Bytes encoded = message.encode();
+        int limit = context.settings.querySizeLimit;
+        if (encoded.size() > limit)
+            return new CommandRejectedException(
+                    RejectionReason.TOO_LARGE, "query exceeds limit of " + limit + " bytes");
         QueryKey key = new QueryKey(message.lTime(), message.id());
         outbound.put(key, new OutboundQuery(encoded, listener, new LinkedHashSet<>(), new LinkedHashSet<>()));
         context.timers.set(new Timer.QueryEnd(key), context.now() + timeout);
         onStarted.accept(key);
-        receive(message, false);
+        receive(message);
         context.queryQueue.add(encoded, null, null);
         return null;
     }
@@ -102,23 +101,6 @@ final class QueryHandler {
                 query.payload());
     }
 
-    /** Returns Serf's error if the query is too large, otherwise null. */
-    private static @Nullable String sizeError(SerfSettings settings, SerfMessage.Query query) {
-        int limit = settings.querySizeLimit;
-        return query.encode().size() > limit ? "query exceeds limit of " + limit + " bytes" : null;
-    }
-
-    /** Returns Serf's error if the response is too large, otherwise null. */
-    private static @Nullable String sizeError(SerfSettings settings, QueryKey key, @Nullable Bytes payload) {
-        int limit = settings.queryResponseSizeLimit;
-        int size = response(settings, key, payload).encode().size();
-        return size > limit ? RESPONSE_FAILED + "response exceeds limit of " + limit + " bytes" : null;
-    }
-
-    private static SerfMessage.QueryResponse response(SerfSettings settings, QueryKey key, @Nullable Bytes payload) {
-        return new SerfMessage.QueryResponse(key.lTime(), key.id(), settings.name, 0, payload);
-    }
-
     void onTimeout(QueryKey key) {
         OutboundQuery query = outbound.remove(key);
         if (query != null) query.listener.onDone(key);
@@ -128,11 +110,8 @@ final class QueryHandler {
     void resend(QueryKey key) {
         OutboundQuery query = outbound.get(key);
         if (query == null) return;
-        for (MemberTable.Entry entry : context.members.all())
-            if (entry.status == MemberStatus.ALIVE
-                    && !context.isSelf(entry.name)
-                    && !query.responses.contains(entry.name))
-                context.outbox.sendUser(entry.address.address(), query.message);
+        for (MemberTable.Entry entry : context.members.alivePeers().toList())
+            if (!query.responses.contains(entry.name)) context.outbox.sendUser(entry.address.address(), query.message);
     }
 
     /** Stops collecting responses. */
@@ -143,12 +122,12 @@ final class QueryHandler {
     }
 
     /** Handles a query and returns whether to rebroadcast it. */
-    boolean receive(SerfMessage.Query query, boolean mayRebroadcast) {
+    boolean receive(SerfMessage.Query query) {
         if (!LamportClock.isValid(query.lTime())) return false;
         context.queryClock.witness(query.lTime());
         if (query.lTime() < minTime) return false;
         if (!window.add(query.lTime(), context.queryClock.time(), query.id())) return false;
-        boolean rebroadcast = mayRebroadcast && (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0;
+        boolean rebroadcast = (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0;
         if (!matchesFilters(query.filters())) return rebroadcast;
         context.snapshotter.onQuery(query.lTime());
         if ((query.flags() & SerfMessage.QUERY_FLAG_ACK) != 0)
@@ -212,19 +191,18 @@ final class QueryHandler {
     }
 
     private Re2 expression(String expr) {
-        Re2 cached = expressions.get(expr);
-        if (cached != null) return cached;
-        if (expressions.size() >= 64) expressions.clear();
-        Re2 compiled = new Re2(expr);
-        expressions.put(expr, compiled);
-        return compiled;
+        if (expressions.size() > 64) expressions.clear();
+        return expressions.computeIfAbsent(expr, Re2::new);
     }
 
     /** Responds to a query, at most once. Returns null on success, otherwise the error. */
     @Nullable
     CommandRejectedException respond(QueryKey key, @Nullable Bytes payload) {
-        String error = sizeError(context.settings, key, payload);
-        if (error != null) return new CommandRejectedException(RejectionReason.TOO_LARGE, error);
+        var response = new SerfMessage.QueryResponse(key.lTime(), key.id(), context.settings.name, 0, payload);
+        int limit = context.settings.queryResponseSizeLimit;
+        if (response.encode().size() > limit)
+            return new CommandRejectedException(
+                    RejectionReason.TOO_LARGE, RESPONSE_FAILED + "response exceeds limit of " + limit + " bytes");
         SerfMessage.Query query = inbound.get(key);
         if (query == null)
             return responded.contains(key)
@@ -236,7 +214,7 @@ final class QueryHandler {
         responded.add(key);
         if (responded.size() > MAX_INBOUND)
             responded.remove(responded.iterator().next());
-        reply(query, response(context.settings, key, payload));
+        reply(query, response);
         return null;
     }
 
@@ -252,13 +230,9 @@ final class QueryHandler {
                         encoded)
                 .encode();
         if (relayed.size() > context.settings.queryResponseSizeLimit) return;
-        List<Node> relays = context.nodes.sample(query.relayFactor(), node -> {
-            MemberTable.Entry entry = context.members.get(node.name);
-            return entry != null
-                    && entry.status == MemberStatus.ALIVE
-                    && !context.isSelf(node.name)
-                    && node.versions.protocolMax() >= 5;
-        });
+        List<Node> relays = context.nodes.sample(
+                query.relayFactor(),
+                node -> context.members.isAlivePeer(node.name) && node.versions.protocolMax() >= 5);
         for (Node relay : relays) context.outbox.sendUser(relay.address.address(), relayed);
     }
 

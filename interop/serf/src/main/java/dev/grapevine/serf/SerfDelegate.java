@@ -7,7 +7,6 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.types.Bytes;
-import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.wire.PushPullState;
 import dev.grapevine.serf.wire.SerfMessage;
 import dev.grapevine.serf.wire.WireCoordinate;
@@ -158,13 +157,14 @@ final class SerfDelegate {
                 if (context.events.receive(event)) rebroadcast(payload);
             }
             case SerfMessage.Query query -> {
-                if (context.queries.receive(query, true)) context.queryQueue.add(payload, null, null);
+                if (context.queries.receive(query)) context.queryQueue.add(payload, null, null);
             }
             case SerfMessage.QueryResponse response -> context.queries.onResponse(response);
             case SerfMessage.Relay relay -> context.queries.onRelay(relay);
             default -> {} // other messages are only valid inside a response or a push/pull
         }
-        checkQueuesIfFlooded();
+        // Prune the queues immediately during a flood, without waiting for the periodic check.
+        for (BroadcastQueue queue : context.queues) if (queue.size() > 2 * MAX_DEPTH) checkQueues();
     }
 
     /** Logs a received message in Serf's format. */
@@ -180,11 +180,6 @@ final class SerfDelegate {
             default -> "unexpected " + message.getClass().getSimpleName();
         };
         context.log(SerfEvent.LogLevel.DEBUG, "serf", text);
-    }
-
-    /** Prunes the queues immediately during a flood, without waiting for the periodic check. */
-    private void checkQueuesIfFlooded() {
-        for (BroadcastQueue queue : context.queues) if (queue.size() > 2 * MAX_DEPTH) checkQueues();
     }
 
     /** Bounds the queue depths. Source: hashicorp/serf, serf/serf.go, checkQueueDepth. */
@@ -227,7 +222,7 @@ final class SerfDelegate {
         vivaldi.remove(node);
     }
 
-    boolean allows(String name, NodeAddress address, @Nullable Bytes meta) {
+    boolean allows(String name) {
         return context.members.size() < MAX_MEMBERS || context.members.get(name) != null;
     }
 

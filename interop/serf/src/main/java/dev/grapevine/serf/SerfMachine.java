@@ -97,15 +97,11 @@ public final class SerfMachine implements Machine {
         for (Timer due; (due = context.timers.pollDue(context.now())) != null; ) {
             switch (due) {
                 case Timer.Singleton singleton -> tick(singleton);
-                case Timer.Numbered(Timer.Kind kind, long number) -> {
-                    switch (kind) {
-                        case PROBE_TIMEOUT -> context.prober.onDirectTimeout(number);
-                        case PROBE_END -> context.prober.onProbeDeadline(number);
-                        case FORWARD_TIMEOUT -> context.prober.onForwardTimeout(number);
-                        case STREAM_DEADLINE -> context.streams.onTimeout(number);
-                        case BROADCAST_TIMEOUT -> context.leaveCoordinator.timedOut(number);
-                    }
-                }
+                case Timer.ProbeTimeout(long seqNo) -> context.prober.onDirectTimeout(seqNo);
+                case Timer.ProbeEnd(long seqNo) -> context.prober.onProbeDeadline(seqNo);
+                case Timer.ForwardTimeout(long seqNo) -> context.prober.onForwardTimeout(seqNo);
+                case Timer.StreamDeadline(long stream) -> context.streams.onTimeout(stream);
+                case Timer.BroadcastTimeout(long operation) -> context.leaveCoordinator.timedOut(operation);
                 case Timer.SuspicionExpiry(String node) -> context.rules.suspicionExpired(node);
                 case Timer.UnknownSender(Address address) -> context.unknownSenders.onTimer(address);
                 case Timer.QueryEnd(QueryKey key) -> context.queries.onTimeout(key);
@@ -132,8 +128,8 @@ public final class SerfMachine implements Machine {
                 context.delegate.checkQueues();
             }
             case SNAPSHOT_CLOCK -> context.snapshotter.writeClock();
-            case FLUSH_MEMBERS -> context.coalescer.flush(false);
-            case FLUSH_USER_EVENTS -> context.coalescer.flush(true);
+            case FLUSH_MEMBERS -> context.coalescer.flushMembers();
+            case FLUSH_USER_EVENTS -> context.coalescer.flushUserEvents();
             case LEAVE_STEP -> context.leaveCoordinator.step();
             case ISOLATION -> context.joiner.isolationTick();
             case NAME_RETRY -> context.conflicts.retry();
@@ -219,8 +215,8 @@ public final class SerfMachine implements Machine {
             return;
         }
         tags = newTags;
-        long operation =
-                context.leaveCoordinator.trackBroadcast(() -> context.complete(id, SerfCommand.Done.DONE), null);
+        Runnable done = () -> context.complete(id, SerfCommand.Done.DONE);
+        long operation = context.leaveCoordinator.trackBroadcast(done, done);
         context.rules.announce(meta, () -> context.leaveCoordinator.finished(operation));
         if (!context.members.hasOthersAlive()) context.leaveCoordinator.finished(operation);
     }

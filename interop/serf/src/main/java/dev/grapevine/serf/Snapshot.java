@@ -58,8 +58,8 @@ public final class Snapshot {
             if (address != null) alive.put(value.substring(0, space), address);
             return address != null;
         }
-        long time = parseTime(value);
-        if (time < 0) return false;
+        if (!value.matches("[0-9]{1,18}")) return false;
+        long time = Long.parseLong(value);
         switch (kind) {
             case "clock" -> clock = time;
             case "event-clock" -> eventClock = time;
@@ -69,12 +69,6 @@ public final class Snapshot {
             }
         }
         return true;
-    }
-
-    private static long parseTime(String digits) {
-        if (digits.isEmpty() || digits.length() > 18) return -1;
-        for (int i = 0; i < digits.length(); i++) if (digits.charAt(i) < '0' || digits.charAt(i) > '9') return -1;
-        return Long.parseLong(digits);
     }
 
     /** Returns the minimal list of lines that reproduces this state. */

@@ -25,7 +25,7 @@ final class StreamHandler {
 
     private static final int MAX_INBOUND_STREAMS = 512;
 
-    private static final class Stream {
+    private final class Stream {
         final long id;
         final @Nullable Message request; // null for an inbound stream
         final StreamDecoder decoder;
@@ -35,15 +35,10 @@ final class StreamHandler {
         boolean done;
         boolean closed;
 
-        Stream(
-                long id,
-                @Nullable Message request,
-                StreamDecoder decoder,
-                Address peer,
-                @Nullable Consumer<@Nullable String> onDone) {
+        Stream(long id, @Nullable Message request, Address peer, @Nullable Consumer<@Nullable String> onDone) {
             this.id = id;
             this.request = request;
-            this.decoder = decoder;
+            this.decoder = new StreamDecoder(codec, request != null);
             this.peer = peer;
             this.onDone = onDone;
         }
@@ -100,8 +95,8 @@ final class StreamHandler {
 
     private void dial(Address to, Message request, long timeoutNanos, @Nullable Consumer<@Nullable String> onDone) {
         long id = nextStream++;
-        streams.put(id, new Stream(id, request, new StreamDecoder(codec, true), to, onDone));
-        context.timers.set(Timer.Kind.STREAM_DEADLINE.of(id), context.now() + timeoutNanos);
+        streams.put(id, new Stream(id, request, to, onDone));
+        context.timers.set(new Timer.StreamDeadline(id), context.now() + timeoutNanos);
         context.effects.add(new Effect.OpenStream(id, to, timeoutNanos));
     }
 
@@ -165,26 +160,25 @@ final class StreamHandler {
         }
         inboundStreams++;
         context.memberlistDebug(() -> "Stream connection from=" + from);
-        streams.put(id, new Stream(id, null, new StreamDecoder(codec, false), from, null));
+        streams.put(id, new Stream(id, null, from, null));
         resetTimeout(id);
     }
 
     /** Restarts the stream's timeout. */
     private void resetTimeout(long id) {
         long deadline = context.now() + context.settings.timings.streamTimeoutNanos();
-        context.timers.set(Timer.Kind.STREAM_DEADLINE.of(id), deadline);
+        context.timers.set(new Timer.StreamDeadline(id), deadline);
     }
 
     void onBytes(long id, ByteBuffer bytes) {
         Stream stream = streams.get(id);
         if (stream == null || stream.done || stream.received) return;
-        bufferedBytes -= stream.decoder.bufferedBytes();
-        if (bufferedBytes + stream.decoder.bufferedBytes() + bytes.remaining() > MAX_BUFFERED_BYTES) {
-            bufferedBytes += stream.decoder.bufferedBytes();
+        if (bufferedBytes + bytes.remaining() > MAX_BUFFERED_BYTES) {
             rejected++;
             finish(stream, "stream buffer limit exceeded");
             return;
         }
+        bufferedBytes -= stream.decoder.bufferedBytes();
         StreamDecoder.Outcome outcome = stream.decoder.append(bytes);
         bufferedBytes += stream.decoder.bufferedBytes();
         if (outcome == StreamDecoder.Outcome.More.NEEDED) return;
@@ -273,7 +267,7 @@ final class StreamHandler {
     void onClosed(long id, CloseReason reason) {
         Stream stream = streams.remove(id);
         if (stream == null) return;
-        context.timers.cancel(Timer.Kind.STREAM_DEADLINE.of(id));
+        context.timers.cancel(new Timer.StreamDeadline(id));
         stream.closed = true;
         if (stream.request == null) inboundStreams--;
         if (!stream.received) finish(stream, errorMessage(stream.peer, reason));

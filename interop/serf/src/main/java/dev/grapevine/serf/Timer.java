@@ -20,20 +20,15 @@ sealed interface Timer {
         NAME_RETRY
     }
 
-    /** The purpose of a {@link Numbered} timer. */
-    enum Kind {
-        PROBE_TIMEOUT,
-        PROBE_END,
-        FORWARD_TIMEOUT,
-        STREAM_DEADLINE,
-        BROADCAST_TIMEOUT;
+    record ProbeTimeout(long seqNo) implements Timer {}
 
-        Timer of(long number) {
-            return new Numbered(this, number);
-        }
-    }
+    record ProbeEnd(long seqNo) implements Timer {}
 
-    record Numbered(Kind kind, long number) implements Timer {}
+    record ForwardTimeout(long seqNo) implements Timer {}
+
+    record StreamDeadline(long stream) implements Timer {}
+
+    record BroadcastTimeout(long operation) implements Timer {}
 
     record SuspicionExpiry(String node) implements Timer {}
 

@@ -36,29 +36,25 @@ final class UserEventHandler {
     }
 
     /** Returns Serf's error if the event is too large at this Lamport time, otherwise null. */
-    private static @Nullable String sizeError(SerfSettings settings, SerfCommand.SendUserEvent command, long lTime) {
-        int limit = settings.userEventSizeLimit;
+    private @Nullable String sizeError(SerfCommand.SendUserEvent command, Bytes encoded) {
+        int limit = context.settings.userEventSizeLimit;
         int rawSize = command.name().getBytes(StandardCharsets.UTF_8).length
                 + (command.payload() == null ? 0 : command.payload().size());
         if (rawSize > limit) return "user event exceeds configured limit of " + limit + " bytes before encoding";
-        if (message(command, lTime).encode().size() > limit)
+        if (encoded.size() > limit)
             return "encoded user event exceeds configured limit of " + limit + " bytes after encoding";
         return null;
     }
 
-    private static SerfMessage.UserEvent message(SerfCommand.SendUserEvent command, long lTime) {
-        return new SerfMessage.UserEvent(lTime, command.name(), command.payload(), command.coalesce());
-    }
-
     void send(long id, SerfCommand.SendUserEvent command) {
         long lTime = context.eventClock.time();
-        String error = sizeError(context.settings, command, lTime);
+        var event = new SerfMessage.UserEvent(lTime, command.name(), command.payload(), command.coalesce());
+        Bytes encoded = event.encode();
+        String error = sizeError(command, encoded);
         if (error != null) {
             context.reject(id, RejectionReason.TOO_LARGE, error);
             return;
         }
-        SerfMessage.UserEvent event = message(command, lTime);
-        Bytes encoded = event.encode();
         context.eventClock.increment();
         receive(event);
         if (encoded.size() <= context.memberlist.maxUserBytes()) context.eventQueue.add(encoded, null, null);
@@ -68,9 +64,7 @@ final class UserEventHandler {
 
     /** Sends an event that is too large for a packet to each member over TCP. It would never leave the gossip queue. */
     private void sendOverTcp(Bytes encoded) {
-        List<MemberTable.Entry> others = new ArrayList<>(context.members.all());
-        for (MemberTable.Entry entry : others) {
-            if (entry.status != MemberStatus.ALIVE || context.isSelf(entry.name)) continue;
+        for (MemberTable.Entry entry : context.members.alivePeers().toList()) {
             pendingSends.add(() -> context.streams.sendReliable(entry.address.address(), encoded, error -> {
                 activeStreams--;
                 if (error != null)

@@ -66,12 +66,14 @@ public final class MembershipEventAdapter {
             case SerfEvent.WaitingForName(var holder, String waitingFor) -> {
                 TrackedMember tracked = membersByName.get(self);
                 if (tracked != null)
-                    listener.accept(nameConflict(withAddress(tracked, holder), tracked.member, true, holder));
+                    listener.accept(new MembershipEvent.NameConflict(
+                            withAddress(tracked, holder), tracked.member, true, holder.address()));
             }
             case SerfEvent.NameConflict(String node, var first, var second, boolean ours) -> {
                 TrackedMember tracked = membersByName.get(node);
                 if (!ours && tracked != null)
-                    listener.accept(nameConflict(tracked.member, withAddress(tracked, second), false, second));
+                    listener.accept(new MembershipEvent.NameConflict(
+                            tracked.member, withAddress(tracked, second), false, second.address()));
             }
             default -> {} // no equivalent membership event
         }
@@ -79,10 +81,6 @@ public final class MembershipEventAdapter {
 
     private static Member withAddress(TrackedMember tracked, NodeAddress address) {
         return tracked.member.withAddress(address.address(), tracked.member.incarnation());
-    }
-
-    private static MembershipEvent nameConflict(Member winner, Member loser, boolean selfLost, NodeAddress from) {
-        return new MembershipEvent.NameConflict(winner, loser, selfLost, from.address());
     }
 
     private void onSuspicionChange(

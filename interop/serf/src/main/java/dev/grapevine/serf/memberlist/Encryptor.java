@@ -18,8 +18,6 @@ import javax.crypto.spec.SecretKeySpec;
  * hashicorp/memberlist, security.go.
  */
 public final class Encryptor {
-    /** The overhead of version 1. */
-    public static final int OVERHEAD_BYTES = 29;
 
     private static final int NONCE_BYTES = 12;
     private static final int TAG_BYTES = 16;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Encodes messages for TCP streams: {@code [label header, from the dialing side only] [encrypt] [compress] message}.
  * Source: hashicorp/memberlist, net.go, rawSendMsgStream and encryptLocalState.
  */
-public final class StreamCodec {
+public record StreamCodec(WireSettings wire, Encryptor encryptor) {
     /** Limit on the encrypted size of a message. */
     public static final int MAX_ENCRYPTED_BYTES = 20 * 1024 * 1024;
     /** Limit on the decompressed size of a message. */
@@ -27,23 +27,6 @@ public final class StreamCodec {
 
     /** The header between the type byte and the payload of a {@link Message.User} on a stream. */
     record UserHeader(@Signed long userMsgLen) {}
-
-    private final WireSettings wire;
-    private final Encryptor encryptor;
-
-    /** Creates a codec. The encryptor's keyring may change later. */
-    public StreamCodec(WireSettings wire, Encryptor encryptor) {
-        this.wire = wire;
-        this.encryptor = encryptor;
-    }
-
-    WireSettings wire() {
-        return wire;
-    }
-
-    Encryptor encryptor() {
-        return encryptor;
-    }
 
     /** Encodes {@code message} for an outbound or inbound stream. */
     public Bytes encode(Message message, boolean outbound) {

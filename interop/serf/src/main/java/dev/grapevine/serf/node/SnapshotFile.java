@@ -83,9 +83,7 @@ public final class SnapshotFile implements AutoCloseable {
 
     /** Returns a copy of the current state. */
     public synchronized Snapshot snapshot() {
-        Snapshot copy = new Snapshot();
-        for (String line : state.compacted()) copy.apply(line, false);
-        return copy;
+        return Snapshot.replay(state.compacted(), false, new ArrayList<>());
     }
 
     /** Appends a line. It is written within half a second; a leave is written and fsynced immediately. */

@@ -31,11 +31,8 @@ public final class TagCodec {
 
     /** Decodes the tags in wire order. As in Serf, malformed metadata yields no tags. */
     public static Map<String, String> decode(@Nullable Bytes meta) {
-        if (meta == null || meta.size() == 0 || meta.at(0) != TAG_MAGIC_BYTE) {
-            Map<String, String> role = new LinkedHashMap<>();
-            role.put("role", meta == null ? "" : meta.asString());
-            return role;
-        }
+        if (meta == null || meta.size() == 0 || meta.at(0) != TAG_MAGIC_BYTE)
+            return Map.of("role", meta == null ? "" : meta.asString());
         try {
             Map<String, String> tags = new LinkedHashMap<>();
             MsgPackReader in = new MsgPackReader(meta.slice(1));
