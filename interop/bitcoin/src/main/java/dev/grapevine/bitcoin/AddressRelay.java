@@ -3,8 +3,8 @@ package dev.grapevine.bitcoin;
 import dev.grapevine.bitcoin.Message.Signal;
 import dev.grapevine.core.Address;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Learns node addresses and relays fresh ones to two peers, which stay the same for a day. */
 final class AddressRelay {
@@ -58,7 +58,7 @@ final class AddressRelay {
             sampledSeconds = now;
             sampledSize = context.addressManager.size();
         }
-        if (!sample.isEmpty()) send(peer, sample);
+        if (!sample.isEmpty()) context.send(peer, new Message.Addresses(sample, peer.wantsAddrV2));
     }
 
     void onAddresses(Peer peer, List<PeerAddress> addresses) {
@@ -89,25 +89,14 @@ final class AddressRelay {
 
     private void forward(Peer from, PeerAddress address, Address ip) {
         long today = context.keyedHash(6, ip.high(), ip.low(), ip.port(), context.epochSeconds() / DAY_SECONDS);
-        @Nullable Peer first = null;
-        @Nullable Peer second = null;
-        long bestRank = Long.MAX_VALUE;
-        long secondRank = Long.MAX_VALUE;
-        for (Peer peer : context.peers.all()) {
-            if (peer == from || !peer.ready) continue;
-            long rank = (today ^ peer.stream) * 0x9E37_79B9_7F4A_7C15L; // pseudorandom, but stable for the day
-            if (rank < bestRank) {
-                second = first;
-                secondRank = bestRank;
-                first = peer;
-                bestRank = rank;
-            } else if (rank < secondRank) {
-                second = peer;
-                secondRank = rank;
-            }
-        }
-        if (first != null) queue(first, address);
-        if (second != null) queue(second, address);
+        // The rank is pseudorandom, but stable for the day.
+        Comparator<Peer> byRank = Comparator.comparingLong(peer -> (today ^ peer.stream) * 0x9E37_79B9_7F4A_7C15L);
+        context.peers
+                .ready()
+                .filter(peer -> peer != from)
+                .sorted(byRank)
+                .limit(2)
+                .forEach(peer -> queue(peer, address));
     }
 
     private static Hash filterKey(Address ip) {
@@ -125,10 +114,6 @@ final class AddressRelay {
     void flush(Peer peer) {
         List<PeerAddress> addresses = new ArrayList<>(peer.addressQueue);
         peer.addressQueue.clear();
-        if (!addresses.isEmpty()) send(peer, addresses);
-    }
-
-    private void send(Peer peer, List<PeerAddress> addresses) {
-        context.send(peer, new Message.Addresses(addresses, peer.wantsAddrV2));
+        if (!addresses.isEmpty()) context.send(peer, new Message.Addresses(addresses, peer.wantsAddrV2));
     }
 }

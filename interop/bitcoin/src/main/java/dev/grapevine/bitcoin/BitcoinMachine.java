@@ -90,7 +90,7 @@ final class BitcoinMachine implements Machine {
         for (Timer due; (due = context.timers.pollDue(context.now())) != null; )
             switch (due) {
                 case Timer.Dial() -> context.peers.dial();
-                case Timer.Handshake(Peer peer) -> context.handshake.onTimeout(peer);
+                case Timer.Handshake(Peer peer) -> context.peers.close(peer, "handshake timed out");
                 case Timer.Ping(Peer peer) -> context.peers.ping(peer);
                 case Timer.Announce(Peer peer) -> context.announcer.announce(peer);
                 case Timer.AnnounceInbound() -> context.announcer.announceInbound();

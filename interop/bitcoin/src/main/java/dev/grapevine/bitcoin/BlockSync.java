@@ -205,14 +205,14 @@ final class BlockSync {
             Long before = requestedAt.get(entry);
             if (entry.block != null || peer.blocksInFlight.containsKey(entry)) continue;
             if (before != null && context.now() - before < RETRY_NANOS) continue;
-            request(peer, entry, items);
+            items.add(request(peer, entry));
         }
         if (!items.isEmpty()) context.send(peer, new Message.GetData(items));
     }
 
-    private void request(Peer peer, Entry entry, List<InventoryVector> items) {
+    private InventoryVector request(Peer peer, Entry entry) {
         markInFlight(peer, entry);
-        items.add(new InventoryVector(InventoryVector.BLOCK | InventoryVector.WITNESS, entry.hash()));
+        return new InventoryVector(InventoryVector.BLOCK | InventoryVector.WITNESS, entry.hash());
     }
 
     /** Marks a block as in flight from a peer. If it does not arrive soon, other peers are asked too. */
@@ -226,10 +226,8 @@ final class BlockSync {
 
     /** Requests the full block after compact block reconstruction failed. */
     void requestFullBlock(Peer peer, Entry entry) {
-        List<InventoryVector> items = new ArrayList<>();
         peer.blocksInFlight.remove(entry);
-        request(peer, entry, items);
-        context.send(peer, new Message.GetData(items));
+        context.send(peer, new Message.GetData(List.of(request(peer, entry))));
     }
 
     /** Handles the download timer of a peer with blocks in flight. */

@@ -120,10 +120,6 @@ final class Handshake {
         context.peers.ready().forEach(this::sendFeeFilter);
     }
 
-    void onTimeout(Peer peer) {
-        context.peers.close(peer, "handshake timed out");
-    }
-
     /** Returns the names of a peer's negotiated features. */
     static List<String> features(Peer peer) {
         List<String> features = new java.util.ArrayList<>();

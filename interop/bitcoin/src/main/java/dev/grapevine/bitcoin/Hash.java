@@ -34,15 +34,9 @@ public record Hash(long w0, long w1, long w2, long w3) implements Comparable<Has
         return new Hash(word(bytes, from), word(bytes, from + 8), word(bytes, from + 16), word(bytes, from + 24));
     }
 
-    /** Finishes a double SHA-256. */
-    static Hash doubleSha256(MessageDigest sha) {
-        return read(sha.digest(sha.digest()), 0);
-    }
-
     static Hash of(byte[] bytes) {
         MessageDigest sha = sha();
-        sha.update(bytes);
-        return doubleSha256(sha);
+        return read(sha.digest(sha.digest(bytes)), 0);
     }
 
     static MessageDigest sha() {

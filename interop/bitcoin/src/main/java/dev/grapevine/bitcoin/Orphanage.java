@@ -1,11 +1,11 @@
 package dev.grapevine.bitcoin;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Transactions whose parents are missing: at most 100, each for 20 minutes. The parents are requested. */
 final class Orphanage {
@@ -38,14 +38,9 @@ final class Orphanage {
     private void evictOne() {
         Map<Peer, Integer> counts = new LinkedHashMap<>();
         for (Orphan orphan : orphans.values()) counts.merge(orphan.source, 1, Integer::sum);
-        int maxCount = 0;
-        @Nullable Peer heaviest = null;
-        for (Map.Entry<Peer, Integer> count : counts.entrySet())
-            if (count.getValue() > maxCount) {
-                maxCount = count.getValue();
-                heaviest = count.getKey();
-            }
-        for (Orphan orphan : List.copyOf(orphans.values()))
+        Peer heaviest =
+                Collections.max(counts.entrySet(), Map.Entry.comparingByValue()).getKey();
+        for (Orphan orphan : orphans.values())
             if (orphan.source == heaviest) {
                 orphans.remove(orphan.transaction.witnessId());
                 return;

@@ -43,7 +43,6 @@ final class Peer {
     boolean wantsAddrV2;
     boolean wantsHeaders;
     boolean supportsCompact;
-    boolean highBandwidth; // at our request
     long feeFilter;
     long sentFeeFilter = -1;
 

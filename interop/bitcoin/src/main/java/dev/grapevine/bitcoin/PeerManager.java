@@ -6,6 +6,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.internal.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -152,9 +153,8 @@ final class PeerManager {
         for (Peer peer : inbound)
             groups.computeIfAbsent(AddressManager.group(peer.address), key -> new ArrayList<>())
                     .add(peer);
-        List<Peer> largest = List.of();
-        for (List<Peer> group : groups.values()) if (group.size() > largest.size()) largest = group;
-        if (largest.isEmpty()) return false;
+        if (groups.isEmpty()) return false;
+        List<Peer> largest = Collections.max(groups.values(), Comparator.comparingInt(List::size));
         close(largest.getLast(), "evicted for another inbound peer");
         return true;
     }

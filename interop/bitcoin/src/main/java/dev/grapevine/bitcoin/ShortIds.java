@@ -3,20 +3,14 @@ package dev.grapevine.bitcoin;
 import java.security.MessageDigest;
 
 /** The short transaction ids of one compact block: the low 48 bits of SipHash-2-4 with a per-block key (BIP 152). */
-final class ShortIds {
-    private final long k0;
-    private final long k1;
-
-    private ShortIds(byte[] key) {
-        k0 = Hash.word(key, 0);
-        k1 = Hash.word(key, 8);
-    }
+record ShortIds(long k0, long k1) {
 
     /** Derives the key of {@code block}. */
     public static ShortIds of(Message.CompactBlock block) {
         MessageDigest sha = Hash.sha();
         sha.update(block.header().bytes());
-        return new ShortIds(sha.digest(new Writer().i64(block.nonce()).toBytes()));
+        byte[] key = sha.digest(new Writer().i64(block.nonce()).toBytes());
+        return new ShortIds(Hash.word(key, 0), Hash.word(key, 8));
     }
 
     /** Returns a transaction's short id, which may collide with that of another. */

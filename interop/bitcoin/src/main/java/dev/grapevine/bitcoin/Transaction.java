@@ -2,7 +2,6 @@ package dev.grapevine.bitcoin;
 
 import static dev.grapevine.bitcoin.MalformedMessageException.message;
 
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -59,7 +58,7 @@ public final class Transaction {
         this.outputs = outputs;
         this.firstScriptBytes = firstScriptBytes;
         this.witnessReservedValue = witnessReservedValue;
-        this.id = idOf(bytes, bodyEnd);
+        this.id = Hash.of(stripped());
         this.witnessId = bodyEnd == 0 ? id : Hash.of(bytes);
     }
 
@@ -104,15 +103,6 @@ public final class Transaction {
         if (hasWitnesses && empty) throw message("a transaction whose witnesses are all empty");
         in.skip(4);
         return new Transaction(in.since(from), bodyEnd, inputs, outputs, firstScriptBytes, witnessReservedValue);
-    }
-
-    private static Hash idOf(byte[] bytes, int bodyEnd) {
-        if (bodyEnd == 0) return Hash.of(bytes);
-        MessageDigest sha = Hash.sha();
-        sha.update(bytes, 0, 4);
-        sha.update(bytes, 6, bodyEnd - 6);
-        sha.update(bytes, bytes.length - 4, 4);
-        return Hash.doubleSha256(sha);
     }
 
     /** Returns the serialization with witnesses. */
@@ -163,7 +153,7 @@ public final class Transaction {
 
     /** Returns the virtual size, on which fees are based: witness bytes count a quarter (BIP 141). */
     public int virtualBytes() {
-        return (3 * strippedBytes() + bytes.length + 3) / 4;
+        return (weight() + 3) / 4;
     }
 
     int weight() {

@@ -91,9 +91,8 @@ final class TransactionRequests {
         } else {
             List<Peer> outbound =
                     ready.stream().filter(candidate -> !candidate.isInbound()).toList();
-            Peer peer = outbound.isEmpty()
-                    ? ready.get(context.random.nextInt(ready.size()))
-                    : outbound.get(context.random.nextInt(outbound.size()));
+            List<Peer> candidates = outbound.isEmpty() ? ready : outbound;
+            Peer peer = candidates.get(context.random.nextInt(candidates.size()));
             download.requestedFrom = peer;
             download.requestedNanos = context.now();
             peer.transactionsInFlight++;

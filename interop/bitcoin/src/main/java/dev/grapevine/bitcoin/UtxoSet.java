@@ -3,9 +3,7 @@ package dev.grapevine.bitcoin;
 import dev.grapevine.bitcoin.Transaction.Outpoint;
 import dev.grapevine.bitcoin.Transaction.Output;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -60,8 +58,7 @@ final class UtxoSet {
             return;
         }
         unspent.putAll(undoLog.removeFirst());
-        List<Transaction> transactions = new ArrayList<>(block.transactions());
-        for (Transaction transaction : transactions)
+        for (Transaction transaction : block.transactions())
             for (int i = 0; i < transaction.outputs().size(); i++) unspent.remove(new Outpoint(transaction.id(), i));
     }
 

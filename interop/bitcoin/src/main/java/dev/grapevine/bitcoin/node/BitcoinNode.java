@@ -67,15 +67,12 @@ public final class BitcoinNode implements AutoCloseable {
     public static BitcoinNode start(Network network, Address bind, UnaryOperator<BitcoinSettings> customizer)
             throws IOException {
         Sockets sockets = Sockets.bind(bind);
+        EventLoop loop = null;
         try {
-            EventLoop loop = EventLoop.start("bitcoin");
-            try {
-                return new BitcoinNode(loop, sockets, customizer.apply(BitcoinSettings.of(network, sockets.address())));
-            } catch (RuntimeException e) {
-                loop.close();
-                throw e;
-            }
+            loop = EventLoop.start("bitcoin");
+            return new BitcoinNode(loop, sockets, customizer.apply(BitcoinSettings.of(network, sockets.address())));
         } catch (IOException | RuntimeException e) {
+            if (loop != null) loop.close();
             sockets.close();
             throw e;
         }

@@ -28,7 +28,6 @@ final class LocalEndpointState {
     private static final ByteBuffer LARGE = ByteBuffer.wrap(new byte[] {(byte) ConnectionType.LARGE.ordinal()});
 
     private final Address self;
-    private int generation;
     private int version;
     private EndpointState state = new EndpointState(0, 0, new TreeMap<>());
 
@@ -38,11 +37,11 @@ final class LocalEndpointState {
 
     /** Returns whether a generation has been chosen, which requires knowing the one from any earlier run. */
     boolean isAnnounced() {
-        return generation != 0;
+        return state.generation() != 0;
     }
 
     Digest digest() {
-        return new Digest(self, generation, state.maxVersion());
+        return new Digest(self, state.generation(), state.maxVersion());
     }
 
     EndpointState state() {
@@ -60,7 +59,7 @@ final class LocalEndpointState {
             if (entry.liveness == Liveness.UP && (lowest.isEmpty() || isLower(release, lowest))) lowest = release;
         }
         if (!lowest.isEmpty()) publish(values, ApplicationState.RELEASE_VERSION, lowest);
-        state = new EndpointState(generation, ++version, values);
+        state = new EndpointState(state.generation(), ++version, values);
     }
 
     private void publish(Map<Integer, VersionedValue> values, ApplicationState key, String value) {
@@ -85,8 +84,8 @@ final class LocalEndpointState {
      * @param remembered the generation that a node has for us; 0 for none
      */
     void announce(int remembered, long epochMillis) {
-        if (isAnnounced() && generation >= remembered) return;
-        generation = Math.max((int) (epochMillis / 1_000), remembered + 1);
+        if (isAnnounced() && state.generation() >= remembered) return;
+        int generation = Math.max((int) (epochMillis / 1_000), remembered + 1);
         version = 0;
         state = new EndpointState(generation, 0, new TreeMap<>());
     }

@@ -174,11 +174,8 @@ public final class ObserverMachine implements Machine {
 
     /** Contacts nodes for the first time, several in parallel. */
     private void contactNewPeers() {
-        for (int i = 0; i < MAX_NEW_PEERS_PER_ROUND && peers.isDiscovering(); i++) {
-            Peer peer = peers.nextNew(nowNanos);
-            if (peer == null) return;
-            sendRequest(peer);
-        }
+        for (int i = 0; i < MAX_NEW_PEERS_PER_ROUND && peers.isDiscovering(); i++)
+            if (!poll(peers.nextNew(nowNanos))) return;
     }
 
     private void onTimeout(Peer peer, Peer.Request request) {

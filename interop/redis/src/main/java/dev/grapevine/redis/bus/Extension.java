@@ -21,19 +21,11 @@ public record Extension(int type, ByteBuffer data) {
     static final int HEAD_BYTES = 8;
     private static final int FORGOTTEN_BYTES = BusCodec.ID_BYTES + 8;
 
-    /** Creates an extension with a NUL-terminated string. */
-    public static Extension text(int type, String text) {
-        return of(type, text.getBytes(StandardCharsets.US_ASCII), 1);
-    }
-
     /** Creates a shard id extension. */
     public static Extension shard(String id) {
-        return of(SHARD, id.getBytes(StandardCharsets.US_ASCII), 0);
-    }
-
-    private static Extension of(int type, byte[] bytes, int extraBytes) {
-        ByteBuffer data = ByteBuffer.allocate((bytes.length + extraBytes + 7) / 8 * 8);
-        return new Extension(type, data.put(0, bytes).asReadOnlyBuffer());
+        byte[] bytes = id.getBytes(StandardCharsets.US_ASCII);
+        ByteBuffer padded = ByteBuffer.allocate((bytes.length + 7) / 8 * 8);
+        return new Extension(SHARD, padded.put(0, bytes).asReadOnlyBuffer());
     }
 
     /** Returns the data up to the first NUL. */

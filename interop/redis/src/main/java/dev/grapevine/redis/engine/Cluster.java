@@ -116,6 +116,16 @@ final class Cluster {
         return size;
     }
 
+    /** The reports that a node has failed or is suspected, by the known node that sent each. */
+    Map<ClusterNode, ClusterNode.FailureReport> suspicionsOf(ClusterNode node) {
+        Map<ClusterNode, ClusterNode.FailureReport> suspicions = new LinkedHashMap<>();
+        node.failureReports.forEach((id, report) -> {
+            ClusterNode reporter = find(id);
+            if (reporter != null && report.flags() != 0) suspicions.put(reporter, report);
+        });
+        return suspicions;
+    }
+
     int quorum() {
         return size() / 2 + 1;
     }

@@ -118,15 +118,10 @@ final class Election {
         votes.add(voter.id);
         if (votes.size() < cluster.quorum()) return;
         self.configEpoch = epoch;
-        promote((BitSet) master.slots.clone());
-        context.slots.reportPromotion(self, master);
-    }
-
-    private void promote(BitSet slots) {
-        ClusterNode self = context.cluster.self;
-        context.cluster.setMaster(self);
-        context.slots.assignToSelf(slots);
+        cluster.setMaster(self);
+        context.slots.assignToSelf((BitSet) master.slots.clone());
         broadcastConfig();
+        context.slots.reportPromotion(self, master);
     }
 
     /** Saves the new configuration, then broadcasts it with a pong. */

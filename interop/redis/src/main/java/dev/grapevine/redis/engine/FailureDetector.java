@@ -80,8 +80,7 @@ final class FailureDetector {
                 Kind.SUSPECTED,
                 node,
                 "this node suspects " + node.name(),
-                List.of("no pong for the ping sent at "
-                        + EventHistory.formatTime(context.toEpochMillis(node.pingSent))));
+                List.of("no pong for the ping sent at " + timeOfDay(node.pingSent)));
     }
 
     void ping(ClusterNode node) {
@@ -123,8 +122,7 @@ final class FailureDetector {
                 Kind.EVICTED,
                 context.cluster.self,
                 "the others have forgotten this node",
-                List.of("they respond to its pings, but none has pinged it since "
-                        + EventHistory.formatTime(context.toEpochMillis(pingReceived))));
+                List.of("they respond to its pings, but none has pinged it since " + timeOfDay(pingReceived)));
     }
 
     /**
@@ -190,8 +188,7 @@ final class FailureDetector {
                     sender.name() + " suspects " + node.name(),
                     pingSentAt == 0
                             ? List.of()
-                            : List.of(sender.name() + " has been waiting for a pong since "
-                                    + EventHistory.formatTime(context.toEpochMillis(pingSentAt))));
+                            : List.of(sender.name() + " has been waiting for a pong since " + timeOfDay(pingSentAt)));
         if (flags == 0 || node == context.cluster.self) return;
         // An observer may not know all masters, so it counts no quorum itself but adopts the servers' decision.
         if (!context.settings.isObserver()) markFailedIfQuorum(node);
@@ -201,23 +198,11 @@ final class FailureDetector {
 
     private void markFailedIfQuorum(ClusterNode node) {
         if (!node.is(Flags.PFAIL)) return;
-        int agreed = failureReportCount(node) + (context.cluster.self.isVoting() ? 1 : 0);
+        int agreed = context.cluster.self.isVoting() ? 1 : 0;
+        for (ClusterNode reporter : context.cluster.suspicionsOf(node).keySet()) if (reporter.isVoting()) agreed++;
         if (agreed < context.cluster.quorum()) return;
         markFailed(node, "quorum reached: " + agreed + " of " + context.cluster.size() + " masters");
         context.links.broadcast(new Message.Fail(node.id), 0);
-    }
-
-    /** Returns the number of masters that report the node as failing. */
-    private int failureReportCount(ClusterNode node) {
-        int reports = 0;
-        for (String id : node.failureReports.keySet()) if (countsTowardQuorum(node, id)) reports++;
-        return reports;
-    }
-
-    private boolean countsTowardQuorum(ClusterNode node, String reporterId) {
-        ClusterNode voter = context.cluster.find(reporterId);
-        FailureReport report = node.failureReports.get(reporterId);
-        return voter != null && voter.isVoting() && report != null && report.flags() != 0;
     }
 
     void markFailed(ClusterNode node, String reason) {
@@ -226,20 +211,12 @@ final class FailureDetector {
         node.set(Flags.FAIL);
         node.failedAt = context.now();
         context.cluster.dirty = true;
-        List<String> evidence = describeReports(node);
+        List<String> evidence = new ArrayList<>();
+        var suspicions = context.cluster.suspicionsOf(node);
+        suspicions.forEach((reporter, report) ->
+                evidence.add(reporter.name() + " has suspected it since " + timeOfDay(report.since())));
         evidence.add(reason);
         context.events.record(Kind.FAILED, node, node.name() + " is marked as failed", evidence);
-    }
-
-    private List<String> describeReports(ClusterNode node) {
-        List<String> descriptions = new ArrayList<>();
-        node.failureReports.forEach((id, report) -> {
-            ClusterNode reporter = context.cluster.find(id);
-            if (reporter != null && report.flags() != 0)
-                descriptions.add(reporter.name() + " has suspected it since "
-                        + EventHistory.formatTime(context.toEpochMillis(report.since())));
-        });
-        return descriptions;
     }
 
     /** Returns warnings about pings that have been outstanding for a long time. */
@@ -252,6 +229,10 @@ final class FailureDetector {
                     (id, report) -> warnIfOverdue(warnings, context.cluster.find(id), peer, report.pingSentAt()));
         }
         return warnings;
+    }
+
+    private String timeOfDay(long time) {
+        return EventHistory.formatTime(context.toEpochMillis(time));
     }
 
     /** Returns whether a ping has been outstanding long enough to suggest a stuck link. Peers send whole seconds. */

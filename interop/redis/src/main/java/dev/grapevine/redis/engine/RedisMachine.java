@@ -195,10 +195,8 @@ public final class RedisMachine implements Machine {
 
     private RedisMember member(ClusterNode node) {
         Map<String, String> reports = new LinkedHashMap<>();
-        node.failureReports.forEach((id, report) -> {
-            ClusterNode reporter = context.cluster.find(id);
-            if (reporter != null && report.flags() != 0) reports.put(reporter.name(), Flags.status(report.flags()));
-        });
+        var suspicions = context.cluster.suspicionsOf(node);
+        suspicions.forEach((reporter, report) -> reports.put(reporter.name(), Flags.status(report.flags())));
         return new RedisMember(
                 node.id,
                 node.name(),

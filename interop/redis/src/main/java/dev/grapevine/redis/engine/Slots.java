@@ -8,15 +8,6 @@ public final class Slots {
     public static final int COUNT = 16_384;
 
     private static final int POLYNOMIAL = 0x1021;
-    private static final int[] CRC = new int[256];
-
-    static {
-        for (int i = 0; i < CRC.length; i++) {
-            int crc = i << 8;
-            for (int bit = 0; bit < 8; bit++) crc = (crc & 0x8000) == 0 ? crc << 1 : crc << 1 ^ POLYNOMIAL;
-            CRC[i] = crc & 0xFFFF;
-        }
-    }
 
     private Slots() {}
 
@@ -30,18 +21,16 @@ public final class Slots {
      * first tag is hashed.
      */
     public static int of(byte[] key) {
-        int from = indexOf(key, '{', 0);
-        int to = from < 0 ? -1 : indexOf(key, '}', from + 1);
-        boolean tagged = to > from + 1;
+        String text = new String(key, StandardCharsets.ISO_8859_1); // one char per byte
+        int from = text.indexOf('{');
+        int to = from < 0 ? -1 : text.indexOf('}', from + 1);
+        String hashed = to > from + 1 ? text.substring(from + 1, to) : text;
         int crc = 0;
-        for (int i = tagged ? from + 1 : 0; i < (tagged ? to : key.length); i++)
-            crc = (crc << 8 ^ CRC[(crc >>> 8 ^ key[i]) & 0xFF]) & 0xFFFF;
-        return crc % COUNT;
-    }
-
-    private static int indexOf(byte[] key, char wanted, int from) {
-        for (int i = from; i < key.length; i++) if (key[i] == wanted) return i;
-        return -1;
+        for (int i = 0; i < hashed.length(); i++) {
+            crc ^= hashed.charAt(i) << 8;
+            for (int bit = 0; bit < 8; bit++) crc = (crc & 0x8000) == 0 ? crc << 1 : crc << 1 ^ POLYNOMIAL;
+        }
+        return (crc & 0xFFFF) % COUNT;
     }
 
     /** Formats ranges as in {@code CLUSTER NODES}: {@code 0-5460 7000}. */

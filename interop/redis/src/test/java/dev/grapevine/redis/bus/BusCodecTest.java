@@ -7,6 +7,7 @@ import dev.grapevine.redis.bus.Message.Gossip;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -86,7 +87,10 @@ class BusCodecTest {
         assertThat(found.get(0).text()).isEqualTo("h21012.test");
         assertThat(found.get(2).id()).startsWith("ecd1be5e");
         assertThat(found.get(2).forgottenSeconds()).isEqualTo(59);
-        assertThat(Extension.text(Extension.HOSTNAME, "h21012.test")).isEqualTo(found.get(0));
+        assertThat(new Extension(
+                        Extension.HOSTNAME,
+                        ByteBuffer.wrap("h21012.test\0\0\0\0\0".getBytes(StandardCharsets.US_ASCII))))
+                .isEqualTo(found.get(0));
         assertThat(Extension.shard(found.get(3).id())).isEqualTo(found.get(3));
     }
 

@@ -304,8 +304,10 @@ class UntrustedInputTest {
         int messageFlags = Header.EXT_DATA;
         Header header = new Header(
                 7001, 0, 1, 0, member, new BitSet(), "", "127.0.0.1", 0, 17001, Flags.MASTER, false, messageFlags);
-        for (Extension extension :
-                List.of(Extension.shard(" \n".repeat(20)), Extension.text(Extension.HOSTNAME, "a b\n"))) {
+        for (Extension extension : List.of(
+                Extension.shard(" \n".repeat(20)),
+                new Extension(
+                        Extension.HOSTNAME, ByteBuffer.wrap("a b\n\0\0\0\0".getBytes(StandardCharsets.US_ASCII))))) {
             Gossip gossip = new Gossip(GossipType.PING, List.of(), List.of(extension), 0);
             node.handle(new Input.StreamBytes(-1, BusCodec.encode(new Message(header, gossip))), 0, effects);
         }
