@@ -12,12 +12,7 @@ final class EventQueue {
     static final byte TICK = 0;
 
     static final byte DATAGRAM = 1;
-    static final byte STREAM = 2;
-    static final byte ACTION = 3;
-    static final byte COMMAND = 4;
-    static final byte RESOLVED = 5;
-    static final byte BOOT = 6;
-    static final byte WORK = 7;
+    static final byte ACTION = 2;
 
     private static final int SLOT_BITS = 24;
     private static final int MAX_SLOTS = 1 << SLOT_BITS;

@@ -51,7 +51,7 @@ public sealed interface Latency {
 
         @Override
         public long sampleNanos(int from, int to, RandomGenerator random) {
-            return (long) (medianNanos * StrictMath.exp(sigma * Rng.gaussian(random)));
+            return (long) (medianNanos * StrictMath.exp(sigma * Rng.gaussian(random::nextDouble)));
         }
     }
 

@@ -18,9 +18,6 @@ final class MachineDriver {
     /** A command that a machine has received but not yet completed. */
     private record PendingCommand(Host host, CommandResult reply) {}
 
-    /** A command that is queued for a machine. */
-    record QueuedCommand(long id, Supplier<Command> command, CommandResult reply) {}
-
     /** Wall clocks start in November 2023, so that generations look realistic. */
     private static final long EPOCH_MILLIS = 1_700_000_000_000L;
 
@@ -48,8 +45,8 @@ final class MachineDriver {
 
     // Lifecycle.
 
-    void bootIfNew(Host host, int epoch) {
-        if (host.epoch == epoch && host.state == Host.State.WAITING) boot(host);
+    void bootIfNew(Host host) {
+        if (host.state == Host.State.WAITING) boot(host);
     }
 
     void boot(Host host) {
@@ -86,7 +83,7 @@ final class MachineDriver {
         for (Host.QueuedInput queued; (queued = host.backlog.poll()) != null; ) release(queued.packet());
         host.backlogBytes = 0;
         for (Packet blocked; (blocked = host.blockedInbound.poll()) != null; ) release(blocked);
-        simulation.udp().discard(host);
+        for (Packet blocked; (blocked = host.blockedOutbound.poll()) != null; ) release(blocked);
         simulation.tcp().abandon(host, state == Host.State.CRASHED);
         List<CommandResult> aborted = new ArrayList<>();
         pendingCommands.values().removeIf(pending -> pending.host() == host && aborted.add(pending.reply()));
@@ -137,17 +134,13 @@ final class MachineDriver {
         else scheduleTick(host);
     }
 
-    void submit(Host host, int epoch, QueuedCommand command) {
+    void submit(Host host, int epoch, long id, Supplier<Command> command, CommandResult reply) {
         if (!host.isUp() || host.epoch != epoch && host.boots > 1) {
-            command.reply().reject(RejectionReason.CLOSED, "no machine is running on " + host);
+            reply.reject(RejectionReason.CLOSED, "no machine is running on " + host);
             return;
         }
-        pendingCommands.put(command.id(), new PendingCommand(host, command.reply()));
-        deliver(host, new Input.CommandReceived(command.id(), command.command().get()), null);
-    }
-
-    void resolved(Host host, int epoch, Input.Resolved resolved) {
-        if (host.epoch == epoch) deliver(host, resolved, null);
+        pendingCommands.put(id, new PendingCommand(host, reply));
+        deliver(host, new Input.CommandReceived(id, command.get()), null);
     }
 
     /** Delivers an input now, or queues it if the machine is paused or busy. */
@@ -165,7 +158,7 @@ final class MachineDriver {
     }
 
     /** Handles the next queued input of a slow host. */
-    void processBacklog(Host host, int epoch) {
+    private void processBacklog(Host host, int epoch) {
         if (host.epoch != epoch) return;
         host.workScheduled = false;
         if (host.state != Host.State.RUNNING || host.backlog.isEmpty()) return;
@@ -217,7 +210,8 @@ final class MachineDriver {
         if (host.workScheduled) return;
         host.workScheduled = true;
         long atNanos = Math.max(simulation.nowNanos(), host.busyUntilNanos);
-        simulation.eventQueue().add(atNanos, EventQueue.WORK, host.index, host.epoch, null);
+        int epoch = host.epoch;
+        simulation.schedule(atNanos, () -> processBacklog(host, epoch));
     }
 
     private void runNextQueued(Host host) {
@@ -322,7 +316,10 @@ final class MachineDriver {
                 Network network = simulation.network();
                 Input.Resolved resolved = new Input.Resolved(name, port, network.addressesOf(name, port));
                 long atNanos = simulation.nowNanos() + network.resolveNanos();
-                simulation.eventQueue().add(atNanos, EventQueue.RESOLVED, host.index, host.epoch, resolved);
+                int epoch = host.epoch;
+                simulation.schedule(atNanos, () -> {
+                    if (host.epoch == epoch) deliver(host, resolved, null);
+                });
             }
         }
     }

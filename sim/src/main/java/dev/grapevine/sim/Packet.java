@@ -11,7 +11,6 @@ final class Packet {
     static final class Pool {
         private static final int[] SIZES = {128, 512, 2_048, 65_536};
         private final ArrayList<ArrayList<Packet>> free = new ArrayList<>();
-        private final Address unspecified = Address.ipv4(0, 0);
 
         Pool() {
             for (int i = 0; i < SIZES.length; i++) free.add(new ArrayList<>());
@@ -24,7 +23,7 @@ final class Packet {
             while (SIZES[sizeClass] < count) sizeClass++;
             ArrayList<Packet> spare = free.get(sizeClass);
             Packet packet = spare.isEmpty()
-                    ? new Packet(ByteBuffer.allocate(SIZES[sizeClass]), sizeClass, unspecified)
+                    ? new Packet(ByteBuffer.allocate(SIZES[sizeClass]), sizeClass)
                     : spare.remove(spare.size() - 1);
             packet.bytes.clear().put(0, bytes, bytes.position(), count).limit(count);
             packet.sizeBytes = count;
@@ -41,17 +40,17 @@ final class Packet {
         }
     }
 
+    private static final Address UNSPECIFIED = Address.ipv4(0, 0);
+
     final ByteBuffer bytes;
     private final int sizeClass;
     int sizeBytes;
-    Address from;
+    Address from = UNSPECIFIED;
     int fromHost;
-    Address to;
+    Address to = UNSPECIFIED;
 
-    private Packet(ByteBuffer bytes, int sizeClass, Address unspecified) {
+    private Packet(ByteBuffer bytes, int sizeClass) {
         this.bytes = bytes;
         this.sizeClass = sizeClass;
-        from = unspecified;
-        to = unspecified;
     }
 }

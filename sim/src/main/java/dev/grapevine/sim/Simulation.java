@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator.SplittableGenerator;
@@ -82,7 +83,7 @@ public final class Simulation {
         Host host = new Host(hosts.size(), address, factory, hostRandom.split());
         hosts.add(host);
         byAddress.put(address, host);
-        eventQueue.add(nowNanos + delay.toNanos(), EventQueue.BOOT, host.index, host.epoch, null);
+        schedule(nowNanos + delay.toNanos(), () -> driver.bootIfNew(host));
         return host;
     }
 
@@ -147,12 +148,9 @@ public final class Simulation {
     /** Like {@link #command}, but builds the command only when its turn comes. */
     public CommandResult commandLazily(Host host, Supplier<Command> command) {
         CommandResult result = new CommandResult();
-        eventQueue.add(
-                nowNanos,
-                EventQueue.COMMAND,
-                host.index,
-                host.epoch,
-                new MachineDriver.QueuedCommand(nextCommand++, command, result));
+        long id = nextCommand++;
+        int epoch = host.epoch;
+        schedule(nowNanos, () -> driver.submit(host, epoch, id, command, result));
         return result;
     }
 
@@ -169,7 +167,7 @@ public final class Simulation {
     public void at(long atNanos, Runnable action) {
         if (atNanos < nowNanos)
             throw new IllegalArgumentException("atNanos must not be before " + nowNanos + ": " + atNanos);
-        eventQueue.add(atNanos, EventQueue.ACTION, -1, 0, action);
+        schedule(atNanos, action);
     }
 
     /** Processes the next event. Returns false if there is none. */
@@ -447,9 +445,9 @@ public final class Simulation {
         return null;
     }
 
-    /** Schedules an action on behalf of a host. */
-    void schedule(long atNanos, Host host, Runnable action) {
-        eventQueue.add(atNanos, EventQueue.STREAM, host.index, 0, action);
+    /** Schedules an action for a time that is known not to be in the past. */
+    void schedule(long atNanos, Runnable action) {
+        eventQueue.add(atNanos, EventQueue.ACTION, -1, 0, action);
     }
 
     void deliver(Host host, Input input) {
@@ -470,20 +468,10 @@ public final class Simulation {
     private void dispatch(byte kind, int index, int epoch, @Nullable Object item) {
         switch (kind) {
             case EventQueue.TICK -> driver.tick(hosts.get(index), epoch);
-            case EventQueue.DATAGRAM -> arrive(hosts.get(index), (Packet) requirePayload(item));
-            case EventQueue.STREAM, EventQueue.ACTION -> ((Runnable) requirePayload(item)).run();
-            case EventQueue.COMMAND ->
-                driver.submit(hosts.get(index), epoch, (MachineDriver.QueuedCommand) requirePayload(item));
-            case EventQueue.RESOLVED -> driver.resolved(hosts.get(index), epoch, (Input.Resolved) requirePayload(item));
-            case EventQueue.BOOT -> driver.bootIfNew(hosts.get(index), epoch);
-            case EventQueue.WORK -> driver.processBacklog(hosts.get(index), epoch);
+            case EventQueue.DATAGRAM -> arrive(hosts.get(index), (Packet) Objects.requireNonNull(item));
+            case EventQueue.ACTION -> ((Runnable) Objects.requireNonNull(item)).run();
             default -> throw new IllegalStateException("kind " + kind);
         }
-    }
-
-    private static Object requirePayload(@Nullable Object item) {
-        if (item == null) throw new IllegalStateException("queued event has no payload");
-        return item;
     }
 
     private void arrive(Host intended, Packet packet) {

@@ -59,7 +59,7 @@ final class TcpTransport {
             return;
         }
         sendSyn(end, effect.to(), SYN_RETRY_NANOS);
-        schedule(host, effect.timeoutNanos(), () -> {
+        schedule(effect.timeoutNanos(), () -> {
             if (!end.connected) fail(end, CloseReason.TIMED_OUT);
         });
     }
@@ -125,7 +125,7 @@ final class TcpTransport {
             end.closed = true;
             TcpEndpoint peer = end.peer;
             if (resetPeers && peer != null)
-                schedule(peer.host, latency(host, peer.host), () -> {
+                schedule(latency(host, peer.host), () -> {
                     if (simulation.network().isReachable(host, peer.host, false, simulation.nowNanos()))
                         fail(peer, CloseReason.RESET);
                 });
@@ -140,12 +140,12 @@ final class TcpTransport {
 
     private void sendSyn(TcpEndpoint end, Address remote, long retryNanos) {
         if (end.connected || end.closed || !end.isOwnerUp()) return;
-        schedule(end.host, retryNanos, () -> sendSyn(end, remote, retryNanos * 2));
+        schedule(retryNanos, () -> sendSyn(end, remote, retryNanos * 2));
         Host to = simulation.hostAt(remote);
         if (to == null) return;
         if (simulation.network().rejectsTcp(end.host, to, simulation.nowNanos()))
             answerWithReset(end, to, CloseReason.REFUSED);
-        else if (passes(end.host, to)) schedule(to, latency(end.host, to), () -> onSyn(end, to, remote));
+        else if (passes(end.host, to)) schedule(latency(end.host, to), () -> onSyn(end, to, remote));
     }
 
     private void onSyn(TcpEndpoint end, Host to, Address remote) {
@@ -160,7 +160,7 @@ final class TcpTransport {
         }
         if (!passes(to, end.host)) return;
         boolean refused = accepted == null;
-        schedule(end.host, latency(to, end.host), () -> {
+        schedule(latency(to, end.host), () -> {
             if (end.connected || end.closed) return;
             if (refused) {
                 fail(end, CloseReason.REFUSED);
@@ -185,19 +185,19 @@ final class TcpTransport {
     /** Ends a connection at the sender of a segment, one round trip later. The other end is not told. */
     private void answerWithReset(TcpEndpoint sender, Host to, CloseReason reason) {
         long roundTripNanos = latency(sender.host, to) + latency(to, sender.host);
-        schedule(sender.host, roundTripNanos, () -> abortLocally(sender, reason));
+        schedule(roundTripNanos, () -> abortLocally(sender, reason));
     }
 
     private void startIdleTimer(TcpEndpoint end) {
         end.lastActivityNanos = simulation.nowNanos();
-        schedule(end.host, IDLE_NANOS, () -> checkIdle(end));
+        schedule(IDLE_NANOS, () -> checkIdle(end));
     }
 
     private void checkIdle(TcpEndpoint end) {
         if (end.closed || !end.isOwnerUp()) return;
         long remainingNanos = end.lastActivityNanos + IDLE_NANOS - simulation.nowNanos();
         if (remainingNanos <= 0) fail(end, CloseReason.TIMED_OUT);
-        else schedule(end.host, remainingNanos, () -> checkIdle(end));
+        else schedule(remainingNanos, () -> checkIdle(end));
     }
 
     /** Sends as much as the window allows, and reports {@code StreamDrained} once the buffer is empty. */
@@ -213,7 +213,7 @@ final class TcpTransport {
         }
         if (!end.drainPending || !end.outgoing.isEmpty()) return;
         end.drainPending = false;
-        schedule(end.host, 0, () -> {
+        schedule(0, () -> {
             if (!end.closed && !end.closing && end.outgoing.isEmpty() && !end.drainPending)
                 simulation.deliver(end.host, new Input.StreamDrained(end.id));
         });
@@ -224,7 +224,7 @@ final class TcpTransport {
         long excessNanos = end.lastDepartureNanos - simulation.nowNanos() - QUEUE_NANOS;
         end.throttled = excessNanos > 0 && end.inFlightBytes >= MIN_CHUNK_BYTES;
         if (end.throttled)
-            schedule(end.host, excessNanos, () -> {
+            schedule(excessNanos, () -> {
                 end.throttled = false;
                 pump(end);
             });
@@ -256,7 +256,7 @@ final class TcpTransport {
             }
             end.retransmitting = true;
             end.retryNanos = Math.min(MAX_RETRY_NANOS, Math.max(SEGMENT_RETRY_NANOS, end.retryNanos * 2));
-            schedule(end.host, end.retryNanos, () -> {
+            schedule(end.retryNanos, () -> {
                 end.retransmitting = false;
                 pump(end);
             });
@@ -275,7 +275,7 @@ final class TcpTransport {
         end.lastDepartureNanos = departureNanos;
         end.host.traffic.streamBytesSent += wireBytes;
         end.host.traffic.onSent(peer.host, wireBytes);
-        simulation.schedule(end.lastArrivalNanos, peer.host, () -> onChunk(peer, chunk, wireBytes));
+        simulation.schedule(end.lastArrivalNanos, () -> onChunk(peer, chunk, wireBytes));
         return true;
     }
 
@@ -302,7 +302,7 @@ final class TcpTransport {
         // A running kernel answers a segment of a connection that it does not know with a reset (RFC 9293 §3.5.2).
         if ((end.aborted || !end.isOwnerUp()) && end.host.state != Host.State.OFF) {
             end.closed = true;
-            schedule(sender.host, latency(end.host, sender.host), () -> abortLocally(sender, CloseReason.RESET));
+            schedule(latency(end.host, sender.host), () -> abortLocally(sender, CloseReason.RESET));
         }
         if (isFin) {
             onPeerEnded(end);
@@ -333,7 +333,7 @@ final class TcpTransport {
     private void finish(TcpEndpoint end, CloseReason reason) {
         if (end.closed) return;
         end.closed = true;
-        schedule(end.host, 0, () -> {
+        schedule(0, () -> {
             if (end.isOwnerUp() && end.host.streams.remove(end.id, end))
                 simulation.deliver(end.host, new Input.StreamClosed(end.id, end.closing ? CloseReason.LOCAL : reason));
         });
@@ -345,7 +345,7 @@ final class TcpTransport {
         end.outgoing.clear();
         TcpEndpoint peer = end.peer;
         if (peer != null && !peer.closed)
-            schedule(peer.host, latency(end.host, peer.host), () -> {
+            schedule(latency(end.host, peer.host), () -> {
                 if (simulation.network().isReachable(end.host, peer.host, false, simulation.nowNanos()))
                     abortLocally(peer, CloseReason.RESET);
             });
@@ -369,8 +369,8 @@ final class TcpTransport {
         return simulation.udp().latencyNanos(simulation.network().linkBetween(from, to), from, to);
     }
 
-    private void schedule(Host host, long nanos, Runnable action) {
+    private void schedule(long nanos, Runnable action) {
         long atNanos = simulation.nowNanos() + nanos;
-        simulation.schedule(atNanos < 0 ? Long.MAX_VALUE : atNanos, host, action);
+        simulation.schedule(atNanos < 0 ? Long.MAX_VALUE : atNanos, action);
     }
 }

@@ -42,11 +42,6 @@ final class UdpTransport {
         }
     }
 
-    /** Drops the packets that were queued while the host was blocked. */
-    void discard(Host from) {
-        for (Packet queued; (queued = from.blockedOutbound.poll()) != null; ) pool.release(queued);
-    }
-
     /** Creates an injected packet, which has no sending host. */
     Packet packet(Address from, Host receiver, Address to, ByteBuffer bytes) {
         return pool.copyOf(bytes, from, receiver.index, to);

@@ -131,10 +131,10 @@ public final class Experiment {
                     case POISSON -> PoissonRun.run(epidemic, seed, run, null);
                     case PERIODIC -> PeriodicRun.run(epidemic, ContactOrder.SEQUENTIAL, seed, run, null);
                 };
-            case Dissemination.RumorMongering(StopRule rumor) -> RumorRun.run(epidemic, rumor, seed, run);
+            case Dissemination.RumorMongering(StopRule rumor) -> new RumorRun(epidemic, rumor, seed, run).run();
             case Dissemination.InfectAndDie() -> ForwardRun.run(epidemic, epidemic.fanout(), seed, run);
             case Dissemination.Retransmit rule -> ForwardRun.run(epidemic, rule.sends(epidemic.nodes()), seed, run);
-            case Dissemination.Flooding(int degree) -> FloodRun.run(epidemic, degree, seed, run);
+            case Dissemination.Flooding(int degree) -> new FloodRun(epidemic, degree, seed, run).run();
         };
     }
 

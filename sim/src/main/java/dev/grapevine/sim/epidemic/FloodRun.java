@@ -14,17 +14,13 @@ final class FloodRun {
     private final int[] component; // 0 = not visited
     private final RandomStream random;
 
-    private FloodRun(Epidemic epidemic, int degree, long seed, long run) {
+    FloodRun(Epidemic epidemic, int degree, long seed, long run) {
         this.live = epidemic.live();
         this.degree = degree;
         this.random = RandomStream.of(seed, run, 0, 0, 0);
         this.neighbors = graph(epidemic.nodes());
         this.queue = new int[live];
         this.component = new int[live];
-    }
-
-    static RunResult run(Epidemic epidemic, int degree, long seed, long run) {
-        return new FloodRun(epidemic, degree, seed, run).run();
     }
 
     /**
@@ -72,7 +68,7 @@ final class FloodRun {
         return count;
     }
 
-    private RunResult run() {
+    RunResult run() {
         int largest = 0;
         int size = 0;
         int components = 0;

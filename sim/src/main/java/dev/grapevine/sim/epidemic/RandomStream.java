@@ -1,5 +1,7 @@
 package dev.grapevine.sim.epidemic;
 
+import dev.grapevine.sim.internal.Rng;
+
 /**
  * A random stream keyed by (seed, run, round, block, purpose) rather than by thread, so results do not depend on
  * scheduling. Uses SplitMix64 (Steele, Lea, Flood, OOPSLA 2014) with a separate increment per stream, and {@link
@@ -63,21 +65,12 @@ final class RandomStream {
         return (long) (probability * 0x1.0p53);
     }
 
-    private double normal() {
-        while (true) {
-            double x = 2 * nextDouble() - 1;
-            double y = 2 * nextDouble() - 1;
-            double square = x * x + y * y;
-            if (square < 1 && square > 0) return x * StrictMath.sqrt(-2 * StrictMath.log(square) / square);
-        }
-    }
-
     /** Samples a gamma variate with {@code shape >= 1} and scale 1 (Marsaglia and Tsang, 2000). */
     double gamma(double shape) {
         double d = shape - 1.0 / 3;
         double c = 1 / StrictMath.sqrt(9 * d);
         while (true) {
-            double x = normal();
+            double x = Rng.gaussian(this::nextDouble);
             double v = 1 + c * x;
             if (v <= 0) continue;
             v = v * v * v;

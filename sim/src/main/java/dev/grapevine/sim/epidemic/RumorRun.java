@@ -37,7 +37,7 @@ final class RumorRun {
     private long useful;
     private long contacts;
 
-    private RumorRun(Epidemic epidemic, StopRule stopRule, long seed, long run) {
+    RumorRun(Epidemic epidemic, StopRule stopRule, long seed, long run) {
         this.epidemic = epidemic;
         this.stopRule = stopRule;
         this.live = epidemic.live();
@@ -51,11 +51,7 @@ final class RumorRun {
         this.redundantContacts = new short[live];
     }
 
-    static RunResult run(Epidemic epidemic, StopRule stopRule, long seed, long run) {
-        return new RumorRun(epidemic, stopRule, seed, run).run();
-    }
-
-    private RunResult run() {
+    RunResult run() {
         int source = random.nextInt(live);
         known[source >>> 6] |= 1L << source;
         state[source] = HOT;

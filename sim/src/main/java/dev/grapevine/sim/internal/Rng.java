@@ -1,5 +1,6 @@
 package dev.grapevine.sim.internal;
 
+import java.util.function.DoubleSupplier;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -20,10 +21,10 @@ public final class Rng {
     }
 
     /** Samples the standard normal distribution (Marsaglia's polar method). */
-    public static double gaussian(RandomGenerator random) {
+    public static double gaussian(DoubleSupplier uniform) {
         while (true) {
-            double x = 2 * random.nextDouble() - 1;
-            double y = 2 * random.nextDouble() - 1;
+            double x = 2 * uniform.getAsDouble() - 1;
+            double y = 2 * uniform.getAsDouble() - 1;
             double square = x * x + y * y;
             if (square > 0 && square < 1) return x * StrictMath.sqrt(-2 * StrictMath.log(square) / square);
         }

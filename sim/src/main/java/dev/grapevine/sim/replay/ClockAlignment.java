@@ -31,8 +31,7 @@ final class ClockAlignment {
         uncertaintyNanos = new long[count];
         long[][] fastest = match(nodes);
         propagateOffsets(nodes, fastest);
-        long first = Long.MAX_VALUE;
-        for (long offset : offsetNanos) first = Math.min(first, offset);
+        long first = Arrays.stream(offsetNanos).min().orElseThrow();
         for (int i = 0; i < count; i++) offsetNanos[i] -= first;
     }
 

@@ -35,7 +35,7 @@ public final class Replay {
     private final Recording recording;
     private final Machine machine;
     private final Effects effects = new Effects();
-    private final EffectHash hash;
+    private final EffectHash hash = new EffectHash();
     private State state = State.RUNNING;
     private @Nullable Divergence divergence;
     private @Nullable String incompleteReason;
@@ -50,7 +50,6 @@ public final class Replay {
     public Replay(Recording recording, Machine machine) throws IOException {
         this.recording = recording;
         this.machine = machine;
-        this.hash = new EffectHash();
         if (!recording.canBeReplayed())
             stop("the beginning was overwritten: inputs 0 to "
                     + (recording.header().firstInput() - 1) + " are gone");

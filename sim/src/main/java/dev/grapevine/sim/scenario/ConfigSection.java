@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.ToDoubleFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -178,16 +179,13 @@ final class ConfigSection {
                 file + (origin.lineNumber() > 0 ? ":" + origin.lineNumber() : "") + ": " + message);
     }
 
-    private interface Parser {
-        /** Parses a value; returns NaN if it is malformed. */
-        double parse(String text);
-    }
-
-    private double sample(String key, ConfigValue value, double min, double max, Parser parser, String hint) {
+    /** Reads a number or draws one from a range. The parser returns NaN for malformed text. */
+    private double sample(
+            String key, ConfigValue value, double min, double max, ToDoubleFunction<String> parser, String hint) {
         List<?> bounds = value.unwrapped() instanceof List<?> list ? list : List.of(value.unwrapped());
         double[] numbers = new double[bounds.size()];
         for (int i = 0; i < numbers.length; i++) {
-            numbers[i] = parser.parse(String.valueOf(bounds.get(i)));
+            numbers[i] = parser.applyAsDouble(String.valueOf(bounds.get(i)));
             if (Double.isNaN(numbers[i]))
                 throw errorAt(value, name(key) + " has an invalid value: " + bounds.get(i) + hint);
             if (!(numbers[i] >= min && numbers[i] <= max))

@@ -3,8 +3,8 @@ package dev.grapevine.sim.scenario;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Simulation;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.function.ToLongFunction;
 
 /** Samples traffic and memory on each day of a long run, to detect leaks. */
@@ -30,24 +30,18 @@ final class DailyUsage {
     }
 
     /** Takes the sample at the end of a day. */
-    void sample() {
+    void sample(long totalSentBytes) {
         List<Host> hosts = sim.hosts().stream().filter(Host::isUp).toList();
-        long sent = sim.hosts().stream()
-                .mapToLong(host -> host.traffic().bytesSent())
-                .sum();
-        long[] memory = hosts.stream()
-                .mapToLong(host -> Footprint.of(host.machine()))
-                .sorted()
-                .toArray();
-        long total = Arrays.stream(memory).sum();
-        int count = Math.max(1, memory.length);
+        LongSummaryStatistics memory =
+                hosts.stream().mapToLong(host -> Footprint.of(host.machine())).summaryStatistics();
+        int count = Math.max(1, hosts.size());
         days.add(new Day(
                 days.size() + 1,
                 sim.hosts().stream().mapToInt(Host::boots).sum(),
-                (sent - sentBefore) / count / (DAY_NANOS / 1_000_000_000L),
-                total / count,
-                memory.length == 0 ? 0 : memory[memory.length - 1]));
-        sentBefore = sent;
+                (totalSentBytes - sentBefore) / count / (DAY_NANOS / 1_000_000_000L),
+                memory.getSum() / count,
+                Math.max(0, memory.getMax())));
+        sentBefore = totalSentBytes;
     }
 
     /** Returns the rows of a table. */

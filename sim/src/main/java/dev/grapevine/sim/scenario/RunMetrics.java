@@ -14,6 +14,7 @@ import dev.grapevine.sim.Simulation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -39,6 +40,7 @@ final class RunMetrics implements Observer {
     final Samples bytesPerSecond = new Samples();
     final Samples packetsPerSecond = new Samples();
     final Samples receivedPerSecond = new Samples();
+    final Map<Kind, Long> events = new EnumMap<>(Kind.class);
     final List<Violation> violations = new ArrayList<>();
     final BitSet sizesSeen = new BitSet(); // only counted
     final BitSet faulty = new BitSet();
@@ -56,7 +58,6 @@ final class RunMetrics implements Observer {
     private final Map<Integer, BitSet> detectedBy = new TreeMap<>();
     private final Map<Integer, Long> lastDetectionNanos = new TreeMap<>();
     private final LastSeenMembers lastSeen = new LastSeenMembers();
-    private final long[] events = new long[Kind.values().length];
     private final Set<String> delivered = new HashSet<>(); // looked up, never iterated
     private final Set<String> sent = new HashSet<>(); // looked up, never iterated
     private final List<String> unexplained = new ArrayList<>();
@@ -191,13 +192,6 @@ final class RunMetrics implements Observer {
         });
     }
 
-    /** Returns the number of membership events on all nodes, by kind, omitting kinds that did not occur. */
-    Map<Kind, Long> events() {
-        Map<Kind, Long> counts = new TreeMap<>();
-        for (Kind kind : Kind.values()) if (events[kind.ordinal()] > 0) counts.put(kind, events[kind.ordinal()]);
-        return counts;
-    }
-
     /** Returns the bytes sent since the start, under keys such as {@code z0-z1} for sender and receiver. */
     Map<String, Long> bytesByZone() {
         Map<String, Long> totals = new TreeMap<>();
@@ -258,7 +252,7 @@ final class RunMetrics implements Observer {
     private void onEvent(long atNanos, Host host, Event event) {
         switch (event) {
             case MembershipEvent.MemberChanged(Kind kind, Member member, Member before, Evidence evidence) -> {
-                events[kind.ordinal()]++;
+                events.merge(kind, 1L, Long::sum);
                 onMemberChanged(atNanos, host, kind, member, before == null);
             }
             case Rumor rumor -> onRumor(host, rumor);

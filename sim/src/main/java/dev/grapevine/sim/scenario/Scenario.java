@@ -111,7 +111,9 @@ public final class Scenario {
     final List<IpStack> ipStacks;
 
     final List<Fault> faults = new ArrayList<>();
-    private final int listedFaults;
+    /** The number of faults in the file, including those left out for this seed. */
+    final int listedFaults;
+
     final List<Workload> writes = new ArrayList<>();
     final Expectations expect;
 
@@ -228,11 +230,6 @@ public final class Scenario {
                 "tls"))
             if (root.has(key)) throw root.error(key + " applies only to the native protocol, not to " + chosen);
         return others.get(chosen);
-    }
-
-    /** Returns the number of faults in the file, including those left out for this seed. */
-    int listedFaults() {
-        return listedFaults;
     }
 
     /** Returns how many hosts there are at the start. */

@@ -12,6 +12,7 @@ import dev.grapevine.sim.Simulation;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -91,13 +92,13 @@ public final class ScenarioRun {
         }
         sim.at(lastStartNanos + SETTLE_NANOS, () -> settledBytes = bytesSent());
         state = new StateMetrics(sim, runMetrics::violation, runMetrics::forgedNanos);
-        if (!scenario.writes.isEmpty()) scheduleWrites(Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES));
         // Long runs need fewer samples.
         long sampleNanos = Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES);
+        if (!scenario.writes.isEmpty()) scheduleWrites(sampleNanos);
         every(sampleNanos, () -> runMetrics.sample(sampleNanos));
         every(sampleNanos, () -> deliveries.sample(sampleNanos));
         every(Math.max(CONVERGENCE_CHECK_NANOS, sampleNanos / 20), this::checkConvergence);
-        every(DailyUsage.DAY_NANOS, days::sample);
+        every(DailyUsage.DAY_NANOS, () -> days.sample(bytesSent()));
         if (scenario.durationNanos > 60 * SECOND)
             sim.at(scenario.durationNanos - 60 * SECOND, () -> bytesBeforeLastMinute = bytesSent());
         if (scenario.expect.has("failed-at-most")) every(SECOND, runMetrics::checkStaleFailures);
@@ -236,7 +237,7 @@ public final class ScenarioRun {
         metrics.put("seedShare", seedShare < 0 ? null : seedShare);
         if (days.growth() > 0) metrics.put("days", days.rows());
         Map<String, Object> events = new LinkedHashMap<>();
-        runMetrics.events().forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
+        runMetrics.events.forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
         metrics.put("memberEvents", events);
         if (leases != null) {
             ownership.addMetrics(metrics);
@@ -422,14 +423,13 @@ public final class ScenarioRun {
     }
 
     private void checkMemoryRatio(double ratio) {
-        Host smallest = null;
-        Host largest = null;
-        for (Host host : sim.hosts()) {
-            if (!host.isUp() || hasLeft(host)) continue;
-            if (smallest == null || Footprint.of(host.machine()) < Footprint.of(smallest.machine())) smallest = host;
-            if (largest == null || Footprint.of(host.machine()) > Footprint.of(largest.machine())) largest = host;
-        }
-        if (smallest == null || largest == null) return;
+        List<Host> hosts = sim.hosts().stream()
+                .filter(host -> host.isUp() && !hasLeft(host))
+                .toList();
+        if (hosts.isEmpty()) return;
+        Comparator<Host> byFootprint = Comparator.comparingLong(host -> Footprint.of(host.machine()));
+        Host smallest = Collections.min(hosts, byFootprint);
+        Host largest = Collections.max(hosts, byFootprint);
         Map<String, Long> small = Footprint.byClass(smallest.machine());
         Map<String, Long> large = Footprint.byClass(largest.machine());
         long largestBytes = Footprint.of(largest.machine());

@@ -125,7 +125,7 @@ public final class SeedSearch {
         int attempts = 1;
         Scenario original = Scenario.read(source, seed, overrides);
         TreeSet<Integer> without = new TreeSet<>();
-        for (int i = 0; i < original.listedFaults() && attempts < MAX_ATTEMPTS; i++) {
+        for (int i = 0; i < original.listedFaults && attempts < MAX_ATTEMPTS; i++) {
             TreeSet<Integer> candidate = new TreeSet<>(without);
             candidate.add(i);
             attempts++;
