@@ -47,10 +47,11 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Test JVMs: how many run at once, and their JIT compiler. -->
-    <test.processes>2</test.processes>
+    <test.processes>1</test.processes>
     <it.processes>1</it.processes>
     <test.jit>"@${maven.multiModuleProjectDirectory}/.mvn/c1.options"</test.jit>
-    <test.jit.optimizing>"@${maven.multiModuleProjectDirectory}/.mvn/c2.options"</test.jit.optimizing>
+    <test.jit.optimizing>"@${maven.multiModuleProjectDirectory}/.mvn/${test.simulations.jit}.options"</test.jit.optimizing>
+    <test.simulations.jit>c1</test.simulations.jit> <!-- c2 pays off only with the slow tests -->
     <test.options/>
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs> <!-- Failsafe does not read skipTests -->
@@ -312,7 +313,7 @@
     <profile>
       <!-- What ./verify leaves out unless it is asked for all: the other tests, the format, Error Prone, NullAway and the API check. -->
       <id>all</id>
-      <properties><it.groups/><it.alone.skip>false</it.alone.skip><test.excludedGroups>long,nightly</test.excludedGroups></properties>
+      <properties><it.groups/><it.alone.skip>false</it.alone.skip><test.excludedGroups>long,nightly</test.excludedGroups><test.simulations.jit>c2</test.simulations.jit></properties>
       <modules><module>checks</module></modules>
       <build>
         <plugins>
@@ -338,7 +339,7 @@
       <!-- A test that is asked for by its name runs even if it is slow ... -->
       <id>named-test</id>
       <activation><property><name>test</name></property></activation>
-      <properties><test.excludedGroups>long,nightly</test.excludedGroups></properties>
+      <properties><test.excludedGroups>long,nightly</test.excludedGroups><test.simulations.jit>c2</test.simulations.jit></properties>
     </profile>
     <profile>
       <!-- ... or no smoke test. -->
@@ -370,7 +371,7 @@
     <profile>
       <!-- Only the tests tagged "long": docs/reference/testing.md -->
       <id>long</id>
-      <properties><test.groups>long</test.groups><it.groups>long</it.groups><it.alone.skip>false</it.alone.skip><test.excludedGroups/></properties>
+      <properties><test.groups>long</test.groups><it.groups>long</it.groups><it.alone.skip>false</it.alone.skip><test.excludedGroups/><test.simulations.jit>c2</test.simulations.jit></properties>
     </profile>
     <profile>
       <!-- With JAZZER_FUZZ=1, a @FuzzTest searches for new inputs instead of replaying its corpus: docs/reference/testing.md -->
@@ -386,7 +387,7 @@
     <profile>
       <!-- Large seed counts, and new random seeds in each run. A failing test names its seed. -->
       <id>nightly</id>
-      <properties><test.excludedGroups>long</test.excludedGroups></properties>
+      <properties><test.excludedGroups>long</test.excludedGroups><test.simulations.jit>c2</test.simulations.jit></properties>
       <build>
         <plugins>
           <plugin>

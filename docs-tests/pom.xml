@@ -9,7 +9,6 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
-    <test.processes>1</test.processes>
   </properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId><scope>test</scope></dependency>

@@ -5,7 +5,6 @@
   <artifactId>grapevine-jackson</artifactId>
   <name>Grapevine Jackson</name>
   <description>A JSON codec for records and other typed values.</description>
-  <properties><test.processes>1</test.processes></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

@@ -76,6 +76,17 @@ class MainTest {
         assertThat(out.toString()).containsPattern("cluster +shop").containsPattern("key +.set. +command line");
     }
 
+    @Test
+    void theAgentHasAnOptionForEachSettingOfItsNode() {
+        assertThat(run("agent", "--fanout=3", "--gossip-mode=pull", "--disable-inspection", "--print-config"))
+                .isZero();
+        assertThat(out.toString())
+                .containsPattern("fanout +3 +command line")
+                .containsPattern("gossip-mode +pull +command line")
+                .containsPattern("disable-inspection +true +command line")
+                .containsPattern("allow-plaintext +false +default");
+    }
+
     private int run(String... args) {
         return Main.run(new PrintWriter(out, true), new PrintWriter(err, true), args);
     }

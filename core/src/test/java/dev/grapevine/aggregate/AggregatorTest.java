@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,6 +60,7 @@ class AggregatorTest {
 
     @ParameterizedTest(name = "{0} nodes, loss {1}")
     @CsvSource({"1, 0", "2, 0.3", "3, 0", "50, 0", "200, 0.1", "200, 0.2"})
+    @Tag("slow")
     void everyNodeKnowsCountSumMeanExtremesAndQuantilesAtTheEndOfAnEpoch(int nodes, double loss) {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, loss, SECOND / 500, nodes);
         double[] values = addNodesWithRandomValues(cluster, nodes);

@@ -52,6 +52,7 @@ class AveragingRateTest {
      * simulation gives 0.294, and 8, 12 and 23 cycles to reach the three {@link #ACCURACIES}.
      */
     @Test
+    @Tag("slow")
     void pushPullDividesTheVarianceAsPublished() {
         Rates rates = pushPull(1000, 3, 0, 0);
         assertThat(rates.varianceFactor()).isBetween(0.294 * 0.98, 0.3033 * 1.02);

@@ -5,10 +5,12 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Fuzzes what a tool reads: an input is either rejected or survives a round trip. */
+@Tag("slow")
 class ManagementCodecFuzzTest {
     private static final ManagementRequest.Overview REQUEST = new ManagementRequest.Overview("");
 

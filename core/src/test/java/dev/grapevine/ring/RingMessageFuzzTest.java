@@ -4,8 +4,10 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes the ring codec: an input is either rejected as malformed or re-encodes to the same bytes. */
+@Tag("slow")
 class RingMessageFuzzTest {
     @FuzzTest(maxDuration = "1m")
     void decodeRejectsOrRoundTrips(byte[] input) {

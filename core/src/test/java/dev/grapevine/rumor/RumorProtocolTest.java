@@ -19,6 +19,7 @@ import dev.grapevine.wire.Encodable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -247,6 +248,7 @@ class RumorProtocolTest {
      * Rumors flow for days while nodes join, restart and are suspended. Each process receives each rumor at most once.
      */
     @Test
+    @Tag("slow")
     void noRumorIsDeliveredTwice() {
         RumorNet cluster = new RumorNet(5, RumorNet.quietWhenIdle(), 11);
         int rumors = TestRuns.size(6_000, 30_000);

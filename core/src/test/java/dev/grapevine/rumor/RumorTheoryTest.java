@@ -114,6 +114,7 @@ class RumorTheoryTest {
      */
     @ParameterizedTest(name = "periodic clocks, {1} contacts at once: n={0}")
     @CsvSource({"100, 3, 100", "1000, 3, 10"})
+    @Tag("slow")
     void pushPullWithConcurrentContactsMatchesTheModel(int n, int fanout, int nightlyRuns) {
         int runs = runs(nightlyRuns);
         double sum = 0;

@@ -155,6 +155,7 @@ class HostileBytesTest {
     }
 
     @Test
+    @Tag("slow")
     void corruptEncryptedDatagramsAreCountedAndChangeNothing() {
         RandomGenerator random = random(3);
         EncryptionKeys keys = EncryptionKeys.of(KEY);
@@ -293,6 +294,7 @@ class HostileBytesTest {
     }
 
     @Test
+    @Tag("slow")
     void randomBytesOnStreamsChangeNothing() {
         RandomGenerator random = random(8);
         NodeMachine node = nodeWithMembers(null);

@@ -3,6 +3,7 @@ package dev.grapevine.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.wire.EncryptionKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -14,6 +15,7 @@ class IdleBudgetTest {
 
     @ParameterizedTest(name = "{0} nodes, encrypted: {1}, at most {2} B/s")
     @CsvSource({"2, false, 89", "20, false, 89", "60, false, 89", "20, true, 143"})
+    @Tag("slow")
     void anIdleNodeSendsOnePingAndOneAckASecondInAnyCluster(int size, boolean encrypted, int maxBytesPerSecond) {
         EncryptionKeys keys = encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null;
         NodeNet net = new NodeNet(size, keys) {

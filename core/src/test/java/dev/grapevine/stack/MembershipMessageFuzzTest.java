@@ -5,11 +5,13 @@ import dev.grapevine.swim.Message;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Fuzzes the membership codec with a message type and body: an input is either rejected as malformed or survives a
  * round trip.
  */
+@Tag("slow")
 class MembershipMessageFuzzTest {
     @FuzzTest(maxDuration = "1m")
     void decodeRejectsOrRoundTrips(byte[] input) {

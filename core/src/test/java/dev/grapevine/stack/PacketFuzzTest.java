@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Sends a node an arbitrary body in a valid envelope, over UDP and TCP. The node must keep working. */
+@Tag("slow")
 class PacketFuzzTest {
     private static final Address PEER = Address.ipv4(0x0A00_0002, 7946);
     private static final long SECOND = 1_000_000_000L;

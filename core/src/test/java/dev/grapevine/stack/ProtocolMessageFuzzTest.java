@@ -13,8 +13,10 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes the small codecs, of which the first byte selects one: an input is either rejected or survives a round trip. */
+@Tag("slow")
 class ProtocolMessageFuzzTest {
     private static final List<Function<ByteBuffer, Encodable>> DECODERS = List.of(
             AggregateMessage::decode,

@@ -532,6 +532,7 @@ class StateClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void tombstonesThatAllNodesHaveSeenAreCollectedUnderRandomFaults() {
         for (long seed = 80; seed < 80 + TestRuns.size(10, 30); seed++) {
             StateCluster cluster = Chaos.run(5, seed, 60);

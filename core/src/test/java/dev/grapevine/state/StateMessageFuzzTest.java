@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Fuzzes the state codec: an input is either rejected as malformed or is a message that can be forwarded. Its entries
  * must also survive {@link PackedEntry}, which validates nothing and so relies on the codec.
  */
+@Tag("slow")
 class StateMessageFuzzTest {
     static Stream<Arguments> seeds() {
         return StateMessageTest.messages().stream().map(sample -> Arguments.of(encode(sample)));

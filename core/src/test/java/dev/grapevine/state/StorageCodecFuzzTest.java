@@ -3,8 +3,10 @@ package dev.grapevine.state;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes stored records, given as the key's length, the key and the value: corrupt ones are rejected as malformed. */
+@Tag("slow")
 class StorageCodecFuzzTest {
     @FuzzTest
     void corruptRecordsAreRejected(byte[] input) {

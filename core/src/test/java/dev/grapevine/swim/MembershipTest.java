@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -710,6 +711,7 @@ class MembershipTest {
     }
 
     @Test
+    @Tag("slow")
     void aMemberThatFailedThreeDaysAgoIsRemovedAndNoLongerProbed() {
         addMembers(1);
         receive(2, failed(1, 0));

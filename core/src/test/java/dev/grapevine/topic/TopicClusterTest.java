@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.core.Guarantee;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -39,6 +40,7 @@ class TopicClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void lossAndChurnCostOnlyTheLostPayloads() {
         TopicCluster cluster = cluster(200, 2);
         cluster.loss(0.05);

@@ -6,10 +6,12 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Fuzzes the topic codec: an input is either rejected as malformed or is a message that can be forwarded and delivered. */
+@Tag("slow")
 class TopicMessageFuzzTest {
     static Stream<Arguments> seeds() {
         return Stream.concat(TopicMessageTest.SAMPLES.stream(), Stream.of(MessageHeadersTest.SAMPLE))

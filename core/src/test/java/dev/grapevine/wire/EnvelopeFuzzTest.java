@@ -3,11 +3,13 @@ package dev.grapevine.wire;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.wire.Envelope.Binding;
 import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Fuzzes {@link Envelope} with and without a key. An accepted plaintext packet must equal what {@link
  * Envelope#finishPacket} produces for the same body.
  */
+@Tag("slow")
 class EnvelopeFuzzTest {
     @FuzzTest(maxDuration = "1m")
     void packetIsRejectedOrCanonical(byte[] packet) {

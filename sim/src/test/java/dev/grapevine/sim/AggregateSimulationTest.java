@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -21,6 +22,7 @@ class AggregateSimulationTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = 1)
+    @Tag("slow")
     void sumConvergesDespiteLossAndCrashes(long seed) {
         Simulation sim = Simulation.of(seed);
         sim.network().link(Link.LAN.loss(0.1));

@@ -257,6 +257,7 @@ class AttackerTest {
     }
 
     @Test
+    @Tag("slow")
     void evictingSenderStateLosesNoMembers() {
         nodes = TestRuns.size(3, 6);
         cluster(EncryptionKeys.of(key(1)));

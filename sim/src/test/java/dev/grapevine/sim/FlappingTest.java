@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,6 +24,7 @@ class FlappingTest {
         "7, 2, 15, 5, 4",
         "20, 5, 8, 8, 2"
     })
+    @Tag("slow")
     void flappingPartitionQuarantinesNoNode(int nodes, int isolated, int offSeconds, int onSeconds, int seeds) {
         BitSet side = new BitSet();
         side.set(nodes - isolated, nodes);

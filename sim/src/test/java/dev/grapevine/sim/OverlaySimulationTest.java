@@ -103,6 +103,7 @@ class OverlaySimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void overlayMergesAfterPartitionHeals() {
         start(60);
         sim.runFor(Duration.ofSeconds(20));
@@ -134,6 +135,7 @@ class OverlaySimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void rumorsAndAggregatesReachAllNodes() {
         start(60);
         int[] rumors = new int[60];

@@ -59,6 +59,7 @@ class OverloadTest implements Observer {
     }
 
     @Test
+    @Tag("slow")
     void aPauseOfAllMembersCausesNoUpdates() {
         startAndSettle();
         int digest = membership(sim.hosts().getFirst()).digest();
@@ -70,6 +71,7 @@ class OverloadTest implements Observer {
     }
 
     @Test
+    @Tag("slow")
     void aMassJoinOnABusyProcessorSuspectsNobody() {
         SharedProcessor processor = new SharedProcessor(sim);
         processor.setSlowdown(3 * SLOWDOWN);

@@ -9,6 +9,7 @@ import dev.grapevine.core.Machine;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -40,6 +41,7 @@ class SimulationTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void theSameSeedIsTheSameRun(long seed) {
         assertThat(runWithFaults(seed).traceHash())
                 .isEqualTo(runWithFaults(seed).traceHash());

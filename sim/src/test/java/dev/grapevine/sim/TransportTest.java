@@ -114,6 +114,7 @@ class TransportTest {
     }
 
     @Test
+    @Tag("slow")
     void aThirdMemberRelaysSmallAndLargeMessages() {
         start();
         separateFirstTwo();
@@ -162,6 +163,7 @@ class TransportTest {
 
     @ParameterizedTest
     @ValueSource(ints = {300, 1_000, 2_000, 5_000, 20_000})
+    @Tag("slow")
     void aPartitionIsNotReportedAsAFirewall(int millis) {
         start();
         network.partition(EVERYWHERE);

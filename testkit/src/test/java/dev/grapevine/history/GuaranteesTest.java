@@ -59,6 +59,7 @@ class GuaranteesTest {
 
     /** In this seed a NAT sent the acks of probes from another port, and no TCP made up for it. */
     @Test
+    @Tag("slow")
     void anAckFromATranslatedPortCounts() {
         assertThat(Outcome.of(33_535_421_809L, false).violations()).isEmpty();
     }
@@ -72,6 +73,7 @@ class GuaranteesTest {
 
     /** In this seed a join arrived after its dual-stack sender had swapped its addresses, and looked like a new process. */
     @Test
+    @Tag("slow")
     void aDelayedJoinFromTheOtherFamilyKeepsTheGeneration() {
         assertThat(Outcome.of(43, false).violations()).isEmpty();
     }
@@ -150,12 +152,14 @@ class GuaranteesTest {
 
     /** In this seed a dual-stack member swapped its addresses, and watches kept going to the old one. */
     @Test
+    @Tag("slow")
     void aWaitFollowsAMemberToItsNewAddress() {
         assertThat(Outcome.of(60538524073L, false).violations()).isEmpty();
     }
 
     /** In this seed a remembered peer's address went to a stranger while it was still the last result for a seed's name. */
     @Test
+    @Tag("slow")
     void onlyTheRememberedPeerAcceptsAJoinAtItsAddress() {
         assertThat(Outcome.of(743_555_371_464L, false).violations()).isEmpty();
     }

@@ -23,6 +23,7 @@ class BurstTest {
 
     /** No packet loss here, since a lost announcement or request would add its own delay. */
     @GrapevineTest(nodes = NODES, seeds = 4)
+    @Tag("slow")
     void subtreesRecoverBeforeTheFailureIsDetected(SimulatedCluster cluster) {
         int[] delivered = subscribe(cluster);
         Duration[] killed = new Duration[1];

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 
 /** Each change of a counter counts exactly once, however often its writer restarts. */
 class CounterRestartTest {
@@ -25,6 +26,7 @@ class CounterRestartTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
+    @Tag("slow")
     void aChangeThatOnlyAPartitionedMemberHasSurvivesManyRestartsOfItsWriter(SimulatedCluster cluster) {
         Fault two = cluster.partition(0, 1);
         cluster.node(0).state().counter("c").add(100).join().replicatedTo(2).join();

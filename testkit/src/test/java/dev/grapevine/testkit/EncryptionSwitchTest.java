@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -47,6 +48,7 @@ class EncryptionSwitchTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void onAndOffAgain(TransportMode transport) {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, Long.getLong("grapevine.seed", 1))) {
             Arrays.fill(stages, Stage.NO_KEY);

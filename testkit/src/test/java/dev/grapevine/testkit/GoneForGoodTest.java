@@ -147,6 +147,7 @@ class GoneForGoodTest {
 
     @ParameterizedTest
     @CsvSource({"key,AUTO,true", "key,TCP,false", "plaintext,AUTO,false", "plaintext,TCP,true", "name,AUTO,true"})
+    @Tag("slow")
     void podsThatTheClusterRejectsAreNotReadyUntilItHasStopped(
             String mistake, TransportMode transport, boolean hasProvider) {
         cluster.settings(index -> {

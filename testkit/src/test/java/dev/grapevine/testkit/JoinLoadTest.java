@@ -21,6 +21,7 @@ class JoinLoadTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void whileSeveralMembersFetchSmallValues(SimulatedCluster cluster) {
         writeDuringJoin(cluster, 1_000, 3);
     }

@@ -36,6 +36,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,7 @@ class ManagementWritesTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 2)
+    @Tag("slow")
     void forceLeaveIsRefusedWhereARingCouldGetTwoOwners(SimulatedCluster cluster) {
         grow(cluster, 5, ManagementWritesTest::writable);
         for (int i = 0; i < 3; i++) openJobs(cluster.node(i));
@@ -103,6 +105,7 @@ class ManagementWritesTest {
 
     @ParameterizedTest(name = "reaped after {0} s")
     @ValueSource(ints = {20, 170, 3600})
+    @Tag("slow")
     void aForcedLeaveAtAnOutsiderRestartsARing(int reapSeconds) {
         try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
             grow(cluster, 4, i -> writable(i).reapFailedAfter(ofSeconds(reapSeconds)));
@@ -193,6 +196,7 @@ class ManagementWritesTest {
     }
 
     @Test
+    @Tag("slow")
     void embeddedMembersRotateTheirKeyAndRecordNone(@TempDir Path directory) throws IOException {
         Path recording = directory.resolve("recording");
         try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {

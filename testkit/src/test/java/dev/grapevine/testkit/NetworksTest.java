@@ -186,6 +186,7 @@ class NetworksTest {
 
     @ParameterizedTest
     @EnumSource(names = {"IPV4", "IPV6"})
+    @Tag("slow")
     void dualStackMembersShareAClusterWithThoseOfOneFamily(IpStack single) {
         for (TransportMode transport : TransportMode.values())
             for (int singles : new int[] {0, 1})

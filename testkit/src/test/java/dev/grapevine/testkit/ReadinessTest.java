@@ -135,6 +135,7 @@ class ReadinessTest {
     }
 
     @GrapevineTest(nodes = 100, seeds = 2)
+    @Tag("slow")
     void aHundredNodesThatStartAtOnceAreReadyWithinSeconds(SimulatedCluster cluster) {
         startAllAtOnce(cluster, Duration.ofSeconds(10));
     }

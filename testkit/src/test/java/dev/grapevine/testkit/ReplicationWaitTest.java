@@ -10,6 +10,7 @@ import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Tag;
 
 /** Every wait ends, with a result or with the names of the members that it lacked. */
 class ReplicationWaitTest {
@@ -137,6 +138,7 @@ class ReplicationWaitTest {
 
     /** The writer and its four followers need two more for a quorum of twelve, and seven more for all. */
     @GrapevineTest(nodes = 12, seeds = 2)
+    @Tag("slow")
     void aStreamOfQuorumWaitsAsksOnlyTheMembersThatItNeeds(SimulatedCluster cluster) {
         long withoutAsking =
                 stateBytes(cluster, () -> write(cluster).replicatedTo(2).join());
@@ -147,6 +149,7 @@ class ReplicationWaitTest {
     }
 
     @GrapevineTest(nodes = 12, seeds = 2)
+    @Tag("slow")
     void aStreamOfQuorumWaitsDoesNotDependOnAnyOneMember(SimulatedCluster cluster) {
         for (int paused = 1; paused < cluster.size(); paused++) {
             for (int i = 0; i < 60; i++) write(cluster).replicatedToQuorum().join();

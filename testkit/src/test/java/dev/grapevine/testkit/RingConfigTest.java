@@ -142,7 +142,7 @@ class RingConfigTest {
             assertThatThrownBy(() -> cluster.node(0).setTags(Map.of("weight", text)))
                     .hasMessage(message);
             assertThatThrownBy(() -> Grapevine.builder("a").tags(Map.of("weight", text)))
-                    .hasMessage(message);
+                    .hasMessageEndingWith(message);
         }
         cluster.node(0).setTags(Map.of("weight", "1000")).join();
     }

@@ -102,6 +102,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void tagsChooseTheMembersAndTheirWeights(SimulatedCluster cluster) {
         options = RingOptions.DEFAULT.withTag("role", "worker");
         cluster.deploy(this::ring);
@@ -148,6 +149,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void theSmallerSideOfAPartitionOwnsNothing(SimulatedCluster cluster) {
         joinAll(cluster);
         Fault split = cluster.partition(0, 1);
@@ -298,6 +300,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 2)
+    @Tag("slow")
     void aMemberThatMissedAJoinWhilePausedBecomesStable(SimulatedCluster cluster) {
         openAll(cluster);
         cluster.pause(3);
@@ -378,6 +381,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void keysMoveWithinASecondWhileTheJoinerStillReceivesState(SimulatedCluster cluster) {
         SlowState.limit(cluster);
         openAll(cluster);

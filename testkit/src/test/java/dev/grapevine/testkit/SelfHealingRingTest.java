@@ -110,6 +110,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"2", "3", "10", "30"})
+    @Tag("slow")
     void theLastSurvivorResumes(int pods) {
         start(pods, 1);
         for (int i = 0; i < pods - 1; i++) cluster.powerOff(i);
@@ -155,6 +156,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"0", "1", "2", "3", "4"})
+    @Tag("slow")
     void theSideThatReachesTheArbiterOwnsAll(int lone) {
         start(5, 1);
         reachesArbiter = index -> index == lone;
@@ -386,6 +388,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"true,5", "true,70", "false,5"})
+    @Tag("slow")
     void aPodThatKeepsPausingGetsNoKeysUntilItIsSteady(boolean isExclusive, int runSeconds) {
         hasArbiter = index -> false;
         options = isExclusive ? THREE : RingOptions.DEFAULT;

@@ -33,6 +33,7 @@ class SlowListenerTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void aMapListenerThatBlocksDuringAJoinDelaysNoSubscriberAndMissesNoKey(SimulatedCluster cluster) {
         LwwMap<String> map = cluster.node(0).state().lwwMap("m", Codec.STRING);
         for (int i = 0; i < 20_000; i++) map.put("k" + i, "v").join();

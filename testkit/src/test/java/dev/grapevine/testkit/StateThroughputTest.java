@@ -85,6 +85,7 @@ class StateThroughputTest {
     }
 
     @GrapevineTest(nodes = 40, seeds = 1)
+    @Tag("slow")
     void aStreamOfWritesCostsNoMemberMoreThanAFewCopies(SimulatedCluster cluster) {
         settle(cluster);
         for (int i = 0; i < 2_000; i++) {
@@ -147,6 +148,7 @@ class StateThroughputTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aMemberThatStaysSlowHoldsTheWriterBackForTenSeconds(SimulatedCluster cluster) {
         settle(cluster);
         Duration start = cluster.now(); // the ten seconds count from when it last kept up, with these writes

@@ -2,19 +2,14 @@ package dev.grapevine.cli.agent;
 
 import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.JoinSetting;
-import dev.grapevine.agent.NodeOptions;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.CertificateOptions;
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Logging;
-import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.ReportingCommand;
 import dev.grapevine.runtime.Signals;
-import dev.grapevine.settings.Setting;
-import dev.grapevine.settings.Setting.Type;
-import dev.grapevine.settings.SettingTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -27,10 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
@@ -38,7 +31,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "agent",
         description = "Run this host's agent: service discovery and health checks, with Consul's HTTP API and DNS.",
-        modelTransformer = AgentCommand.WithNodeOptions.class,
+        modelTransformer = SettingOptions.class,
         footer = {
             "  # Standalone, to try it out",
             "  grapevine agent",
@@ -49,53 +42,6 @@ import picocli.CommandLine.Spec;
             "  dig @127.0.0.1 -p 8600 web.service.grapevine SRV"
         })
 public final class AgentCommand extends ReportingCommand {
-    /** Adds an option for each of the node's settings that is a single value, and no secret. */
-    static final class WithNodeOptions implements IModelTransformer {
-        static final List<Setting<?>> SETTINGS = NodeOptions.ALL.stream()
-                .filter(setting -> setting.type() != Type.LIST && setting.type() != Type.MAP)
-                .filter(setting -> !setting.equals(SettingTable.ENCRYPTION_KEY)
-                        && !setting.name().contains("."))
-                .toList();
-
-        private static final Map<Setting<?>, String> LABELS = Map.of(
-                SettingTable.CLUSTER,
-                "NAME",
-                SettingTable.BIND,
-                "ADDRESS[:PORT]",
-                SettingTable.ADVERTISE,
-                "ADDRESS[:PORT]");
-
-        @Override
-        public CommandSpec transform(CommandSpec command) {
-            for (Setting<?> setting : SETTINGS)
-                if (command.findOption(setting.name()) == null) command.addOption(option(setting));
-            return new Output.WithoutReport().transform(command);
-        }
-
-        private static OptionSpec option(Setting<?> setting) {
-            String name = "--" + setting.name();
-            String choices = setting.choices().stream().map(Setting::format).collect(Collectors.joining("|"));
-            String summary =
-                    setting.meaning().replaceFirst("(?<=\\.) [A-Z].*", "").replace("`", "");
-            String byDefault = Setting.format(NodeOptions.defaultOf(setting));
-            return OptionSpec.builder(
-                            setting.equals(SettingTable.DATA_DIRECTORY)
-                                    ? new String[] {name, "--data-dir"}
-                                    : new String[] {name})
-                    .type(setting.type() == Type.FLAG ? Boolean.class : String.class)
-                    .paramLabel(
-                            choices.isEmpty()
-                                    ? LABELS.getOrDefault(
-                                            setting, setting.type().name())
-                                    : choices)
-                    .description(summary
-                            + (byDefault.isEmpty() || setting.type() == Type.FLAG
-                                    ? ""
-                                    : " Default: " + byDefault + "."))
-                    .build();
-        }
-    }
-
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -170,9 +116,7 @@ public final class AgentCommand extends ReportingCommand {
     private Map<String, Object> overrides() throws IOException {
         Map<String, Object> overrides = new HashMap<>();
         if (name != null) overrides.put("name", name);
-        for (Setting<?> setting : WithNodeOptions.SETTINGS)
-            if (spec.findOption(setting.name()).getValue() instanceof Object value)
-                overrides.put(setting.name(), value);
+        SettingOptions.addTo(overrides, spec);
         certificates.addTo(overrides);
         if (seeds != null)
             overrides.put(

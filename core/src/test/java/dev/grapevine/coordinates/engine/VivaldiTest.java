@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.function.ToDoubleBiFunction;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -116,6 +117,7 @@ class VivaldiTest {
      * each path is up to 15% longer or shorter than the direct one.
      */
     @Test
+    @Tag("slow")
     void aSyntheticInternetOf1740HostsIsEstimatedWithinElevenPercent() {
         int size = 1740;
         RandomGenerator random = random(4);

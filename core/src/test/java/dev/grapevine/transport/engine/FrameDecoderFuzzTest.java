@@ -5,11 +5,13 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Fuzzes {@link FrameDecoder}: the frames must not depend on how the stream is chunked, and the buffer must stay
  * bounded. The first byte of an input is the chunk size, and the rest is the stream.
  */
+@Tag("slow")
 class FrameDecoderFuzzTest {
     private static final int MAX_FRAME_BYTES = 4_096;
 

@@ -6,10 +6,12 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Fuzzes the envelope and the payloads: an input is decoded or rejected as malformed. */
+@Tag("slow")
 class CodecFuzzTest {
     private static final int HEADER_BYTES = 24;
 

@@ -7,6 +7,7 @@ import dev.grapevine.sim.Host;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +27,7 @@ class RelayPolicyTest {
     /** The last batch of headers is full, has a single new header, or neither. */
     @ParameterizedTest
     @ValueSource(ints = {2_000, 4_000, 6_000})
+    @Tag("slow")
     void fetchesNoBlockBeforeTheHeadersReachTheTip(int height) {
         Host first = net.node(settings -> settings);
         Host second = net.node(settings -> settings);

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -216,6 +217,7 @@ class VectorsTest {
 
     /** Every mutation, split at any point, yields a message or a {@link MalformedMessageException}. */
     @Test
+    @Tag("slow")
     void mutatedPayloadsAreNeverFatal() {
         SplittableRandom random = new SplittableRandom(1);
         List<String> names = List.of(

@@ -126,6 +126,7 @@ class ClusterTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void aPartitionHealsByItself(long seed) {
         TestCluster cluster = new TestCluster(seed);
         cluster.grow(12);

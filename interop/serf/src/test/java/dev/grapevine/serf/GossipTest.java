@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the choice of gossip targets and the retransmit limits. */
@@ -48,6 +49,7 @@ class GossipTest {
 
     /** Real agents relay at random and can miss a member, so only the sender's own copies make delivery certain. */
     @Test
+    @Tag("slow")
     void anEventIsSentDirectlyToEveryMemberOfASmallCluster() {
         for (int size : new int[] {4, 7, 13}) {
             TestCluster cluster = new TestCluster(size);

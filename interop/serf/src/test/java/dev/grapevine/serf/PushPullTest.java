@@ -113,6 +113,7 @@ class PushPullTest {
     }
 
     @Test
+    @Tag("slow")
     void aMemberThatAnnouncedItsReturnIsNotReportedAsGone() {
         Member first = cluster.members.get(0);
         Member third = cluster.members.get(2);
@@ -157,6 +158,7 @@ class PushPullTest {
     }
 
     @Test
+    @Tag("slow")
     void aProbeIsAnsweredWhileALargeTableIsMerged() {
         Member first = cluster.members.get(0);
         List<PushPull.NodeState> many = new ArrayList<>();
@@ -206,6 +208,7 @@ class PushPullTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("slow")
     void aNewcomerHandlesNoEventFromBeforeItJoined(long seed) {
         TestCluster small = new TestCluster(seed);
         for (int i = 1; i <= 8; i++) {

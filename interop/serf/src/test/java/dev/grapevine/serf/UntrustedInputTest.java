@@ -33,6 +33,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that truncated, corrupt, random and malicious input has no effect and bounded cost. */
@@ -183,6 +184,7 @@ class UntrustedInputTest {
     }
 
     @Test
+    @Tag("slow")
     void rejectsADecompressionBombOnAStream() {
         byte[] zeros = new byte[StreamCodec.MAX_DECOMPRESSED_BYTES + 1];
         MsgPackWriter bomb = new MsgPackWriter(Encoding.GOSSIP);
@@ -312,6 +314,7 @@ class UntrustedInputTest {
     }
 
     @Test
+    @Tag("slow")
     void aFloodOfIntentsAndEventsStaysBounded() {
         TestCluster cluster = new TestCluster(43);
         cluster.grow(3);

@@ -28,6 +28,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -194,6 +195,7 @@ class VectorsTest {
     }
 
     @Test
+    @Tag("slow")
     void lzwMatchesGoAroundEveryCodeWidthChange() throws Exception {
         JsonNode cases = json("lzw-boundaries.json").get("cases");
         Lzw lzw = new Lzw();

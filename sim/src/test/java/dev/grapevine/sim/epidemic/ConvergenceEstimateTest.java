@@ -3,6 +3,7 @@ package dev.grapevine.sim.epidemic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,6 +19,7 @@ class ConvergenceEstimateTest {
         "1000, push-pull, 1, 6.25",
         "1000, push-pull, 3, 2.05"
     })
+    @Tag("slow")
     void meansAgreeWithAnIndependentMonteCarlo(int nodes, String exchange, int fanout, double expected) {
         ConvergenceEstimate estimate = ConvergenceEstimate.estimate(
                 nodes, Exchange.of(exchange), fanout, ContactOrder.SEQUENTIAL, 1, 1, 1500, 11);

@@ -26,6 +26,7 @@ class NetworkScenariosTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"auto", "tcp"})
+    @Tag("slow")
     void reusedAddressesDoNotMergeClusters(String transport) {
         assertThat(violations("address-reuse", 1, Map.of("transport", transport)))
                 .isEmpty();

@@ -75,6 +75,7 @@ class ScenarioTest {
     /** Under load, packets are slow, and joining must not depend on a member list that is still in flight. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("slow")
     void joinStormConvergesWithHighLatency(long seed) {
         Map<String, String> slow = Map.of(
                 "nodes", "100",
@@ -212,6 +213,7 @@ class ScenarioTest {
 
     @ParameterizedTest
     @ValueSource(ints = {15, 50, 100})
+    @Tag("slow")
     void cpuStarvationCausesNoFalsePositives(int percent) {
         String starved = "[{ kind = starve, at = 15s, for = 1m, hosts = \"%d%%\" }]".formatted(percent);
         Map<String, String> overrides = Map.of("nodes", "20", "duration", "90s", "faults", starved);
@@ -305,6 +307,7 @@ class ScenarioTest {
     }
 
     @Test
+    @Tag("slow")
     void aNodeThatHasLeftNeedsNoMoreMessages() throws IOException {
         String source = file("""
                 nodes = 3
@@ -374,6 +377,7 @@ class ScenarioTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("searchSeeds")
+    @Tag("slow")
     void invariantsHoldUnderRandomFaults(long seed) {
         assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations())
                 .isEmpty();

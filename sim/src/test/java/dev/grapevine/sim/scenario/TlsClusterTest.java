@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -164,6 +165,7 @@ class TlsClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void probesNeedNoHandshakeOnceEachPairHasMet() {
         int members = TestRuns.size(60, Integer.getInteger("tls.members", 300)); // more than the pool has connections
         cluster(members);
@@ -448,6 +450,7 @@ class TlsClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void pairwiseKeysAreReplacedAfterSixHoursWithoutADelay() {
         cluster(2);
         handshakes = 0;

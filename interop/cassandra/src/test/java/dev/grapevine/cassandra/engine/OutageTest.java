@@ -16,6 +16,7 @@ import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -120,6 +121,7 @@ class OutageTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void anyNodeIsFoundWithinSecondsAfterTheWholeRingWasDown(boolean powerLoss) {
         start(12);
         Host observer = observe(0);

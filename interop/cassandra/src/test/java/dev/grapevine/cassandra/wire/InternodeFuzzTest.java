@@ -5,8 +5,10 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes the decoders, of which the first byte selects one: an input is decoded or rejected as malformed. */
+@Tag("slow")
 class InternodeFuzzTest {
     private static final int MAX_BYTES = 1 << 20;
     private static final List<Consumer<ByteBuffer>> DECODERS = List.of(

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Fuzzes the framer and the codec of the cluster bus: an input is decoded or rejected as a bad message. */
+@Tag("slow")
 class BusCodecFuzzTest {
     private static final int MAX_BYTES = 1 << 20;
 

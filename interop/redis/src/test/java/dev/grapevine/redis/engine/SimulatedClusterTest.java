@@ -194,6 +194,7 @@ class SimulatedClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void aMasterPausesUntilTheReplicaHasItsData() {
         TestCluster testCluster = new TestCluster(4);
         Host master = testCluster.ownerOf(0);

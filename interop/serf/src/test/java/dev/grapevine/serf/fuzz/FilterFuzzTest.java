@@ -3,8 +3,10 @@ package dev.grapevine.serf.fuzz;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.serf.wire.Re2;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes tag filters. The input is a regular expression, a zero byte, and a tag value. */
+@Tag("slow")
 class FilterFuzzTest {
     @FuzzTest
     void matchImpliesFind(byte[] input) {

@@ -15,11 +15,13 @@ import dev.grapevine.serf.types.NodeAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Fuzzes a whole node. The input is a list of steps {@code type (1), length (2, big-endian), bytes}, each a packet,
  * stream bytes or a timer tick. The node must still see itself as alive afterwards.
  */
+@Tag("slow")
 class MachineFuzzTest {
     private static final Address ATTACKER = Address.ipv4(0x7F00_0009, 999);
     private static final Address LOCAL = Address.ipv4(0x7F00_0001, 7946);

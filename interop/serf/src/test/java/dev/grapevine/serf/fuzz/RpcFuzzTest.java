@@ -10,8 +10,10 @@ import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
 import dev.grapevine.serf.rpc.RpcRequest;
 import dev.grapevine.serf.types.Bytes;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes the RPC request decoder: input is either rejected or survives a round trip. */
+@Tag("slow")
 class RpcFuzzTest {
     @FuzzTest
     void decodedRequestsRoundTrip(byte[] input) {

@@ -46,6 +46,7 @@ class RpcVectorsTest {
 
     @ParameterizedTest
     @MethodSource("sessions")
+    @Tag("slow")
     void aCapturedSessionDecodesAndEncodesAgain(String session) throws IOException {
         JsonNode described = JsonMapper.shared().readTree(Files.readString(VECTORS.resolve(session + ".json")));
         List<JsonNode> messages = new ArrayList<>();

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,6 +97,7 @@ class Re2Test {
     }
 
     @Test
+    @Tag("slow")
     void nothingTakesExponentialTime() {
         Re2 pathological = new Re2("(a|a)*(a|aa)*(a*)*b");
         assertQuick(() -> assertThat(pathological.find("a".repeat(5000))).isFalse());
@@ -105,6 +107,7 @@ class Re2Test {
 
     @ParameterizedTest(name = "{0}, {1} times")
     @CsvSource({"(, 1000", "(a?){1000}, 9", "(a?){1000}, 90", "(a{0|1000}), 80", "(?:a*)*, 140", "x, 100000"})
+    @Tag("slow")
     void pathologicalExpressionsAreMatchedOrRejectedQuickly(String part, int times) {
         String text = "a".repeat(512);
         assertQuick(() -> {
