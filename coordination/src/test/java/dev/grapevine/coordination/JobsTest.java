@@ -259,6 +259,7 @@ class JobsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aJobRunsOnTimeOnAMemberWhoseClockIsBehind(SimulatedCluster cluster) {
         start(cluster);
         List<JobRun> runs = new ArrayList<>();

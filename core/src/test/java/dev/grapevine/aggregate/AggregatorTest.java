@@ -70,6 +70,7 @@ class AggregatorTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
+    @Tag("slow")
     void theNextEpochRestoresLostMass(long seed) {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.05, SECOND / 500, seed);
         double[] values = addNodesWithRandomValues(cluster, 100);
@@ -128,6 +129,7 @@ class AggregatorTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void anAggregateWithoutValuesEndsAndFreesItsName(long seed) {
         ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.1, SECOND / 1000, seed).net;

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OwnerTableTest {
@@ -103,6 +104,7 @@ class OwnerTableTest {
     }
 
     @Test
+    @Tag("slow")
     void aMembersSlotsFollowAnySequenceOfChanges() {
         Random random = new Random(1);
         TreeMap<String, Participant> present = new TreeMap<>();

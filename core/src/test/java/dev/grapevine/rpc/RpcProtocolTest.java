@@ -148,6 +148,7 @@ class RpcProtocolTest {
     }
 
     @Test
+    @Tag("slow")
     void largeRequestsWaitForTheSendWindow() {
         startEchoNodes();
         List<ProtocolNet.Reply> replies = new ArrayList<>();

@@ -201,6 +201,7 @@ class RumorProtocolTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void everyRumorIsDeliveredOnceAndThenTrafficStops(long seed) {
         RumorNet cluster = new RumorNet(100, RumorNet.quietWhenIdle(), seed);
         cluster.net.network().loss(0.1);
@@ -217,6 +218,7 @@ class RumorProtocolTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aPayloadIsSentOncePerDeliveryWithoutLoss(GossipMode mode) {
         RumorNet cluster = new RumorNet(200, RumorNet.settings(mode, 3, true), 5);
         for (int i = 0; i < 10; i++) {
@@ -229,6 +231,7 @@ class RumorProtocolTest {
     }
 
     @Test
+    @Tag("slow")
     void missedRumorsArriveAfterAPartitionHeals() {
         RumorNet cluster = new RumorNet(30, RumorNet.quietWhenIdle(), 3);
         cluster.net.partition(0, 0, 1);
@@ -277,6 +280,7 @@ class RumorProtocolTest {
     }
 
     @Test
+    @Tag("slow")
     void nodesAgreeOnRumorExpiryDespiteWallClockJumps() {
         RumorNet cluster = new RumorNet(5, RumorNet.quietWhenIdle(), 3);
         for (int i = 0; i < 60; i++) {

@@ -166,6 +166,7 @@ class RumorTheoryTest {
 
     @ParameterizedTest(name = "{0}, K={1}: one payload per delivery")
     @CsvSource({"PUSH, 1", "PUSH, 3", "PULL, 1", "PULL, 3", "PUSH_PULL, 1", "PUSH_PULL, 3"})
+    @Tag("slow")
     void aPayloadIsSentOncePerDeliveryInSynchronousRounds(GossipMode mode, int fanout) {
         RumorNet net = net(1000, mode, fanout, true, SEED);
         periodsUntilAllInformed(net, 1000);

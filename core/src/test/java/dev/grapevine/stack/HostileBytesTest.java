@@ -116,6 +116,7 @@ class HostileBytesTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2})
+    @Tag("slow")
     void corruptDatagramsAreCountedAndChangeNothing(long seed) {
         RandomGenerator random = random(seed);
         NodeMachine node = nodeWithMembers(null);
@@ -315,6 +316,7 @@ class HostileBytesTest {
     }
 
     @Test
+    @Tag("slow")
     void incompletePacketsCannotExhaustMemory() {
         NodeMachine node = nodeWithMembers(null);
         ByteBuffer firstChunk = ByteBuffer.allocate(1 << 20).putInt(0, 16 << 20);

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -119,6 +120,7 @@ class PartialViewTest {
     }
 
     @Test
+    @Tag("slow")
     void viewsStayBoundedUnderManyJoins() {
         for (int i = 2; i < 5000; i++) receive(i, new Message.Join(member(i), address(1), 0));
         assertThat(neighbors()).hasSize(5);

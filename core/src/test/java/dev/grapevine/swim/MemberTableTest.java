@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemberTableTest {
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3, 4})
+    @Tag("slow")
     void theTableBehavesLikeAMap(long seed) {
         RandomGenerator random = random(seed);
         MemberTable table = new MemberTable();
@@ -88,6 +90,7 @@ class MemberTableTest {
 
     @ParameterizedTest(name = "sample of {0} from 60")
     @ValueSource(ints = {1, 3, 8, 30, 57, 58, 100})
+    @Tag("slow")
     void aSampleIsDistinctLiveAndUniform(int limit) {
         MemberTable table = new MemberTable();
         List<MemberState> states = new ArrayList<>();

@@ -111,6 +111,7 @@ class TopicNetTest {
         "FIFO, 5, 0, 200", "FIFO, 5, 5, 40", "FIFO, 5, 5, 90", "FIFO, 5, 5, 200", "RELIABLE, 0, 0, 40000",
         "FIFO, 5, 5, 40000"
     })
+    @Tag("slow")
     void aPartitionedMemberGetsEveryMessageOrALossEvent(Guarantee guarantee, int before, int after, int outageSeconds) {
         start(6);
         for (int i = 0; i < before; i++) publish(0, "t", guarantee, new byte[3]);
@@ -247,6 +248,7 @@ class TopicNetTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 11, 13, 20})
+    @Tag("slow")
     void aMemberThatWasCutOffForHoursLearnsExactlyWhatItMissed(int hours) {
         start(3);
         net.partition(0, 0, 1);
@@ -401,6 +403,7 @@ class TopicNetTest {
 
     /** Members that have been failed for long are marked as left before they are reaped. */
     @Test
+    @Tag("slow")
     void aPartitionThatHealsWhileItsOtherSideCountsAsLeftIsReported() {
         start(4);
         net.partition(0, 0, 1, 1);
@@ -420,6 +423,7 @@ class TopicNetTest {
 
     /** Its monotonic clock stops, so the second suspend seems to follow immediately. */
     @Test
+    @Tag("slow")
     void twoLongSuspendsAreReportedSeparately() {
         start(3);
         for (int i = 0; i < 2; i++) {
@@ -483,6 +487,7 @@ class TopicNetTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
     void newNeighborsInAPartialViewAreNotMistakenForAHealedPartition(boolean partialView) {
         var net = net(partialView);
         net.add(4);
@@ -558,6 +563,7 @@ class TopicNetTest {
     }
 
     @Test
+    @Tag("slow")
     void aHundredThousandShortLivedTopicsLeaveOneSmallLog() {
         start(3);
         for (int first = 0; first < 100_000; first += 100) {
@@ -704,6 +710,7 @@ class TopicNetTest {
 
     /** The oldest messages expire while they are fetched. A newcomer that began with those would report a hole after them. */
     @Test
+    @Tag("slow")
     void newcomersToASteadyFlowLoseNothing() {
         start(3);
         net.network().delay(20 * MS, 200 * MS);

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -213,6 +214,7 @@ class EnvelopeTest {
     }
 
     @Test
+    @Tag("slow")
     void aClonedProcessReusesNoNonceForADifferentBody() {
         Envelope original = envelope(true);
         Envelope copy = envelope(true); // the same secret and the same earlier packets

@@ -223,6 +223,7 @@ class TransportTest {
 
     @ParameterizedTest
     @ValueSource(ints = {548, 1_000, 1_400, 8_952})
+    @Tag("slow")
     void theSettingCapsThePacketSize(int maxBytes) {
         start(2, TransportSettings.DEFAULT.withMaxPacketBytes(maxBytes));
         for (int bytes = 0; bytes < 9_000; bytes += 20) {
@@ -302,6 +303,7 @@ class TransportTest {
     }
 
     @Test
+    @Tag("slow")
     void aPausedPeerKeepsItsConnectionAndTheBacklogIsBounded() {
         start();
         sendFor(1, 5_000, RELIABLE);
@@ -317,6 +319,7 @@ class TransportTest {
     }
 
     @Test
+    @Tag("slow")
     void aSteadyFlowIsNeverRefusedAndAnIdleConnectionClosesWithoutALoss() {
         start();
         simulation.bandwidth(host(0), 10 << 20);

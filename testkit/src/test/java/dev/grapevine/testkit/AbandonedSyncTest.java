@@ -6,6 +6,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,6 +16,7 @@ class AbandonedSyncTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
+    @Tag("slow")
     void aMemberCatchesUpAfterACrashLoop(long seed) {
         try (SimulatedCluster cluster = SimulatedCluster.of(2, seed)) {
             cluster.settings(index -> Grapevine.builder("node-" + index).stateBytesPerSecond(64 << 10));

@@ -108,6 +108,7 @@ class AddressReuseTest {
 
     @ParameterizedTest(name = "key: {0}, paused for {1} s, by a suspend: {2}")
     @CsvSource({"false, 1, false", "false, 30, false", "false, 5, true", "true, 30, false"})
+    @Tag("slow")
     void repliesToPacketsThatWaitedThroughAPauseDoNotReachTheNextOwnerOfTheAddress(
             boolean hasKey, int seconds, boolean isSuspend) {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
@@ -133,6 +134,7 @@ class AddressReuseTest {
 
     @ParameterizedTest(name = "{0}, key: {1}")
     @CsvSource({"AUTO, false", "AUTO, true", "TCP, false", "TCP, true"})
+    @Tag("slow")
     void anAddressAtWhichTwoMembersAreStillListedIsProtectedToo(TransportMode transport, boolean hasKey) {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
             AtomicInteger starts = new AtomicInteger();
@@ -155,6 +157,7 @@ class AddressReuseTest {
     }
 
     @Test
+    @Tag("slow")
     void aRestartedNodeDoesNotJoinAnotherApplicationAtTheAddressesInItsDataDirectory(@TempDir Path disks) {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
             cluster.settings(
@@ -175,6 +178,7 @@ class AddressReuseTest {
     }
 
     @Test
+    @Tag("slow")
     void aSeedsNameThatNoLongerResolvesDoesNotLeadToItsOldAddress() {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
             cluster.settings(pods("orders", TransportMode.AUTO, true));

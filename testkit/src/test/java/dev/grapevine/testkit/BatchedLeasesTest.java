@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A ring with a quorum that is large enough to renew through a tree. A parent's fault must cost nobody else a lease. */
@@ -83,6 +84,7 @@ class BatchedLeasesTest {
     }
 
     @Test
+    @Tag("slow")
     void aParentThatDiesLosesItsKeysAfterOneLease() {
         start(builder -> builder);
         int parent = byLoad(-1).getFirst();
@@ -92,6 +94,7 @@ class BatchedLeasesTest {
     }
 
     @Test
+    @Tag("slow")
     void aParentThatCannotReachTheVotersIsBypassed() {
         start(builder -> builder);
         List<Integer> busiest = byLoad(-1);
@@ -100,6 +103,7 @@ class BatchedLeasesTest {
     }
 
     @Test
+    @Tag("slow")
     void lossCostsNoLease() {
         start(builder -> builder);
         cluster.loss(0.15);
@@ -107,6 +111,7 @@ class BatchedLeasesTest {
     }
 
     @Test
+    @Tag("slow")
     void anOutageOfTheArbiterCostsNeitherLeasesNorLoad() {
         InMemoryArbiter arbiter = new InMemoryArbiter();
         start(builder -> builder.arbiter(arbiter.client(() -> reachesArbiter)));

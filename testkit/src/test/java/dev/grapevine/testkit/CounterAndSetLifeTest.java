@@ -92,6 +92,7 @@ class CounterAndSetLifeTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void aMemberThatWasTakenForGoneCountsOnceThoughBothSidesHaveFolded(SimulatedCluster cluster) {
         start(cluster);
         for (Grapevine node : cluster.nodes())
@@ -107,6 +108,7 @@ class CounterAndSetLifeTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 1)
+    @Tag("slow")
     void changesInAMinorityCountEvenBelowTheWatermark(SimulatedCluster cluster) {
         start(cluster);
         for (Grapevine node : cluster.nodes())

@@ -45,6 +45,7 @@ class CounterRestartTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 2)
+    @Tag("slow")
     void aReaderNeverSeesTheCounterFallWhileOldRunsAreCompacted(SimulatedCluster cluster) {
         Grapevine reader = cluster.node(2);
         long[] last = {0};

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,6 +27,7 @@ class DrainTest {
         "topic, 1, 100", "topic, 3, 1048576", "topic, 100, 10000", "topic, 5000, 500",
         "rumor, 1, 100", "rumor, 1, 1000000", "rumor, 100, 10000", "rumor, 5000, 500"
     })
+    @Tag("slow")
     void acknowledgedWritesSurviveClose(String kind, int count, int sizeBytes) {
         try (SimulatedCluster cluster = SimulatedCluster.of(5, 1)) {
             cluster.awaitJoined();
@@ -90,6 +92,7 @@ class DrainTest {
     }
 
     @GrapevineTest(nodes = 4, seeds = 3)
+    @Tag("slow")
     void aSeriesOfLeavesPassesTheDataOn(SimulatedCluster cluster) {
         // Large values travel over TCP, so only node-1 can get this one while all members stay alive.
         Partition noTcp = new Partition.Groups(new int[] {0, 0, 1, 1});
@@ -135,6 +138,7 @@ class DrainTest {
     }
 
     @GrapevineTest(nodes = 20, seeds = 2)
+    @Tag("slow")
     void closeIsQuickWhenOthersHaveEverything(SimulatedCluster cluster) {
         writeOneOfEach(cluster.node(0));
         cluster.runFor(Duration.ofSeconds(10));

@@ -9,12 +9,14 @@ import dev.grapevine.NodeHealth;
 import dev.grapevine.WriteResult;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.transport.TransportMode;
+import org.junit.jupiter.api.Tag;
 
 class DualStackTest {
     private static final int NODES = 5;
 
     /** A dual-stack node starts with IPv4 as its main address, and swaps the two when a peer reaches it over IPv6. */
     @GrapevineTest(nodes = NODES, seeds = 12)
+    @Tag("slow")
     void swappingAddressesDoesNotLookLikeABlockedPath(SimulatedCluster cluster) {
         cluster.ipStacks(i -> i < 2 ? IpStack.IPV6 : IpStack.DUAL);
         cluster.awaitJoined();
@@ -34,6 +36,7 @@ class DualStackTest {
 
     /** A newcomer swaps its addresses as it joins, and gossips to its predecessor, whose main address has just become its own. */
     @GrapevineTest(nodes = 3, seeds = 12)
+    @Tag("slow")
     void aNodeThatMovesToTheAddressOfAFailedMemberReportsNoPathToItself(SimulatedCluster cluster) {
         cluster.ipStacks(i -> IpStack.DUAL);
         int[] started = {0};

@@ -600,7 +600,8 @@ class ErrorRuleTest {
     }
 
     private static String describe(Throwable error) {
-        if (error instanceof InvalidSettingException) return IllegalArgumentException.class.getSimpleName(); // it is one
+        if (error instanceof InvalidSettingException)
+            return IllegalArgumentException.class.getSimpleName(); // it is one
         String name = switch (error) {
             case RejectedException rejected -> rejected.reason().name();
             case RpcException failed -> failed.reason().name();

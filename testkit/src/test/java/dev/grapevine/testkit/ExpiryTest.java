@@ -17,6 +17,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -243,6 +244,7 @@ class ExpiryTest {
     }
 
     @Test
+    @Tag("slow")
     void expiredValuesMakeRoomAlsoIfTheirWriterIsGone() {
         cluster.settings(node -> Grapevine.builder("n" + node).heapBytes(64 << 20)); // 16 MiB of values
         cluster.awaitJoined();
@@ -258,6 +260,7 @@ class ExpiryTest {
     }
 
     @Test
+    @Tag("slow")
     void manyValuesEndAtOnce() {
         cluster.awaitJoined();
         for (int i = 0; i < 5000; i++) map(0).put("k" + i, "v", TTL);

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each fault is reported within 30 s, with what it affects, and no longer 60 s after its end. */
@@ -151,6 +152,7 @@ class FeatureHealthTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void aRejectedRegistration(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("n").heapBytes(16 << 20));
         ServiceRegistry services = cluster.node(0).services();
@@ -207,6 +209,7 @@ class FeatureHealthTest {
     }
 
     @GrapevineTest(nodes = 6, seeds = 1)
+    @Tag("slow")
     void ownersThatCrashAgainAndAgain(SimulatedCluster cluster) {
         cluster.deploy(node -> node.ring("jobs", RingOptions.exclusive(6)));
         cluster.runFor(ofSeconds(15));

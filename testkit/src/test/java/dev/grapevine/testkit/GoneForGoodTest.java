@@ -164,6 +164,7 @@ class GoneForGoodTest {
     }
 
     @Test
+    @Tag("slow")
     void podsThatCannotReachReadyPeersAreNotReady() {
         cluster.seedProvider(provider(() -> new SeedProvider.Listing(
                 addresses(cluster.up()),

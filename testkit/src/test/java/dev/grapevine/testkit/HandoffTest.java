@@ -154,6 +154,7 @@ class HandoffTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void keysMoveDespiteAWriteBacklog(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         recordAssignments(cluster, key);

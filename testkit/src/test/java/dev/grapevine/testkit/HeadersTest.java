@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 
 class HeadersTest {
     private static final Map<String, String> LARGEST = Map.of("k", "x".repeat(8_188));
@@ -28,6 +29,7 @@ class HeadersTest {
     }
 
     @GrapevineTest(nodes = 8, seeds = 2)
+    @Tag("slow")
     void eachMessageKeepsItsHeadersThroughBatchingFilteringAndRepair(SimulatedCluster cluster) {
         List<Topic.Message<Long>> received = new ArrayList<>();
         for (int node = 0; node < 8; node++)

@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class InitialSyncTest {
     @Test
+    @Tag("slow")
     void allMembersWithAPartialViewBecomeReadyAfterAColdStart() {
         try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
             cluster.settings(index -> Grapevine.builder("node-" + index).partialView());
@@ -26,6 +28,7 @@ class InitialSyncTest {
     }
 
     @GrapevineTest(nodes = 6, seeds = 4)
+    @Tag("slow")
     void aNewcomerHasWhatTheOthersHadDespiteAPartitionAndLoss(SimulatedCluster cluster) {
         for (int i = 0; i < 2000; i++)
             cluster.node(i % 6).state().lwwMap("config", Codec.STRING).put("key-" + i, "value " + i);
@@ -86,6 +89,7 @@ class InitialSyncTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void manyNewcomersSoonAgreeThatTheLastMemberInSyncHasEnded(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("node-" + i).stateBytesPerSecond(16_384));
         cluster.node(0).initialSync().join();

@@ -16,6 +16,7 @@ class JoinLoadTest {
     private static final int STATE_BYTES = 6_000_000;
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void whileOneMemberFetchesSmallValues(SimulatedCluster cluster) {
         writeDuringJoin(cluster, 1_000, 1);
     }
@@ -28,6 +29,7 @@ class JoinLoadTest {
 
     /** With this seed, a write is broadcast through a member that joined 40 ms earlier. */
     @GrapevineTest(nodes = 3, seeds = 1, firstSeed = 8350040271229501151L)
+    @Tag("slow")
     void whenANewcomerMustForwardAWrite(SimulatedCluster cluster) {
         writeDuringJoin(cluster, 1_000, 3);
     }

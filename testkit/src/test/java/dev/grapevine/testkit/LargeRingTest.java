@@ -59,6 +59,7 @@ class LargeRingTest {
     }
 
     @Test
+    @Tag("slow")
     void aMemberThatEntersDoesNotWriteToEveryOther() {
         awaitStable(Duration.ofSeconds(3));
         cluster.add();
@@ -87,6 +88,7 @@ class LargeRingTest {
     }
 
     @Test
+    @Tag("slow")
     void aSlowListenerDelaysOnlyItsOwnKeys() {
         awaitStable(Duration.ofSeconds(3));
         CompletableFuture<Void> released = cluster.node(5).newFuture();
@@ -102,6 +104,7 @@ class LargeRingTest {
     }
 
     @Test
+    @Tag("slow")
     void aFailureCostsNoMessage() {
         awaitStable(Duration.ofSeconds(3));
         long before = ringBytes(5);

@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 
 /** Backpressure and the size limit for values above 1 KiB. The heaps allow 16 MiB of state and a window of 2 MiB. */
 class LargeValueFlowTest {
     private static final int MEGABYTE = 1_000_000;
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void concurrentWritersThatReachTheLimitConverge(SimulatedCluster cluster) {
         start(cluster);
         limitUplinks(cluster);

@@ -94,6 +94,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 10)
+    @Tag("slow")
     void keysHaveANewOwnerWithinSixSecondsOfEachCrash(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         cluster.add(); // a spare, so that the first crash changes the voters
@@ -106,6 +107,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 5)
+    @Tag("slow")
     void keysHaveANewOwnerWithinHalfASecondOfAGracefulLeave(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         for (int i = 0; i < 2; i++) {
@@ -137,6 +139,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 10)
+    @Tag("slow")
     void aBrokenLinkBetweenTwoVotersDelaysNoChange(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         int first = cluster.random().nextInt(5);
@@ -155,6 +158,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
+    @Tag("slow")
     void aCrashMovesNoKeyOfAnotherMember(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         int crashed = cluster.random().nextInt(5);
@@ -184,6 +188,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
+    @Tag("slow")
     void aPausedOrSuspendedOwnerKnowsAtOnceThatItsLeaseIsOver(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         for (boolean suspend : new boolean[] {false, true}) {
@@ -221,6 +226,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 5)
+    @Tag("slow")
     void newMembersAloneFormNoSecondMajority(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         for (int i = 0; i < 3; i++) cluster.add();
@@ -233,6 +239,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void reapingTheOtherSideFormsNoSecondMajority(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(30)));
         cluster.awaitJoined();
@@ -245,6 +252,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 10)
+    @Tag("slow")
     void aMemberThatHasReapedTheOthersCannotDeclareThemGone(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(20)));
         OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
@@ -259,6 +267,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 5)
+    @Tag("slow")
     void aRollingDeployMovesTheVotesToTheNewMembers(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         for (int old = 0; old < 3; old++) {
@@ -274,6 +283,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 10)
+    @Tag("slow")
     void aRestartedVoterWaitsOutTheLeaseThatItMayHaveGranted(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         int leader = monitor.leader();
@@ -303,6 +313,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void aSlowListenerDelaysOnlyTheKeysOfItsOwnMemberAndRing(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         cluster.deploy(node -> node.ring("batch", RingOptions.exclusive(5)));
@@ -326,6 +337,7 @@ class LeaseTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void weightsChangeWithoutASecondOwner(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         for (int i = 0; i < 30; i++) {

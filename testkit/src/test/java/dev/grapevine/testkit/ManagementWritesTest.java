@@ -126,6 +126,7 @@ class ManagementWritesTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void everyTypeOfCollectionCanBeDeletedFromAnotherMember(SimulatedCluster cluster) {
         grow(cluster, 2, ManagementWritesTest::writable);
         ReplicatedState state = cluster.node(0).state();

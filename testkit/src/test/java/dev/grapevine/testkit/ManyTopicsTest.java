@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -58,6 +59,7 @@ class ManyTopicsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void thousandsOfTopicsShareBatchesAndCostNothingWhileIdle(SimulatedCluster cluster) {
         long ofJoin = sum(cluster, "topic_control_out");
         List<Listener> listeners = IntStream.range(0, 3_000)
@@ -100,6 +102,7 @@ class ManyTopicsTest {
     }
 
     @GrapevineTest(nodes = 16, seeds = 4)
+    @Tag("slow")
     void aSubscriberGetsAllThatIsPublishedAfterItsCallDespiteLossAndCrashes(SimulatedCluster cluster) {
         record Expected(Listener listener, int topic, long first) {}
         buildTree(cluster);
@@ -183,6 +186,7 @@ class ManyTopicsTest {
     }
 
     @GrapevineTest(nodes = 12, seeds = 2)
+    @Tag("slow")
     void aBlockedSubscriberStallsOnlyItsOwnTopicOfASharedLog(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(64 << 20));
         cluster.awaitJoined();
@@ -206,6 +210,7 @@ class ManyTopicsTest {
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
+    @Tag("slow")
     void shortLivedTopicsLeaveTheHeap(SimulatedCluster cluster) {
         List<WeakReference<String>> names = new ArrayList<>();
         for (int i = 0; i < 5_000; i++) {
@@ -230,6 +235,7 @@ class ManyTopicsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 5)
+    @Tag("slow")
     void aSubscriptionHoldsWhileItsPublisherIsTakenForFailed(SimulatedCluster cluster) {
         cluster.runFor(Duration.ofSeconds(12));
         for (int i = 0; i < 3; i++) buildTree(cluster);

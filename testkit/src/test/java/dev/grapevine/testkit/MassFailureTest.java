@@ -72,6 +72,7 @@ class MassFailureTest {
     }
 
     @Test
+    @Tag("slow")
     void failedMembersAreProbedFromTheStartAndThenRarely() {
         try (SimulatedCluster cluster = start(40, (observer, member) -> false)) {
             Address crashed = cluster.node(39).address();

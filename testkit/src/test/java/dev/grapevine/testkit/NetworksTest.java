@@ -88,6 +88,7 @@ class NetworksTest {
     }
 
     @Test
+    @Tag("slow")
     void droppedTcpDoesNotCostAConnectTimeoutAtEachHop() {
         try (SimulatedCluster cluster = SimulatedCluster.of(16, SEED)) {
             cluster.dropTcp();
@@ -96,11 +97,13 @@ class NetworksTest {
     }
 
     @Test
+    @Tag("slow")
     void theWanProfileWorksAcrossRegions() {
         tourAfterChange(Network.TWO_REGIONS, TransportMode.AUTO, Profile.WAN, Duration.ofMinutes(1));
     }
 
     @Test
+    @Tag("slow")
     void membersWithAndWithoutUdpShareACluster() {
         try (SimulatedCluster cluster = SimulatedCluster.of(NODES, SEED)) {
             cluster.settings(i -> node(i).transport(i % 2 == 0 ? TransportMode.AUTO : TransportMode.TCP));
@@ -122,6 +125,7 @@ class NetworksTest {
     }
 
     @Test
+    @Tag("slow")
     void aLargeValueSpreadsOverTcpAsFastAsWithUdp() {
         try (SimulatedCluster cluster = SimulatedCluster.of(30, SEED)) {
             cluster.settings(i -> node(i).transport(TransportMode.TCP));
@@ -154,6 +158,7 @@ class NetworksTest {
     }
 
     @Test
+    @Tag("slow")
     void membersThatReachOnlyOneOtherStayAliveThroughIt() {
         try (SimulatedCluster cluster = SimulatedCluster.of(10, SEED)) {
             cluster.awaitJoined();
@@ -177,6 +182,7 @@ class NetworksTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void ipv6AloneSuffices(TransportMode transport) {
         try (SimulatedCluster cluster = cluster(transport, Profile.LAN)) {
             cluster.ipStacks(i -> IpStack.IPV6);

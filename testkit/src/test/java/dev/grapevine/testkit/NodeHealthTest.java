@@ -36,6 +36,7 @@ class NodeHealthTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
+    @Tag("slow")
     void anIdleClusterIsCurrentAtNoCost(SimulatedCluster cluster) {
         cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k", new byte[50_000]);
         cluster.runFor(ofSeconds(10));
@@ -63,6 +64,7 @@ class NodeHealthTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
+    @Tag("slow")
     void restartsAndCrashesOfOthersAreNoLag(SimulatedCluster cluster) {
         for (int round = 0; round < 12; round++) {
             for (Grapevine node : cluster.up()) {
@@ -114,6 +116,7 @@ class NodeHealthTest {
 
     // With this seed, a random choice would ask the other lagging node six times in a row.
     @GrapevineTest(nodes = 3, seeds = 3, firstSeed = 6611964273078618950L)
+    @Tag("slow")
     void nodesThatAgreeWithEachOtherLagBehindAThird(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("n" + i).stateBytesPerSecond(i == 0 ? 1_024 : 1 << 20));
         cluster.awaitJoined();

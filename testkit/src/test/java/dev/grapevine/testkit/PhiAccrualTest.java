@@ -8,9 +8,11 @@ import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 class PhiAccrualTest {
     @GrapevineTest(nodes = 10, seeds = 3)
+    @Tag("slow")
     void membersLearnHowLongAnotherOnePauses(SimulatedCluster cluster) {
         cluster.settings(number -> Grapevine.builder("node-" + number).phiAccrual(8));
         cluster.awaitJoined();

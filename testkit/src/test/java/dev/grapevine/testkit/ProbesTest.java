@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 /** Liveness and readiness after the start. */
 class ProbesTest {
@@ -59,6 +60,7 @@ class ProbesTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aFaultOfOneTakesItOutAndOneOfAllTakesNone(SimulatedCluster cluster) {
         Subscription fault = breakDisk(cluster.node(0));
         assertSettlesAt(cluster, 12, 1, 2);
@@ -70,6 +72,7 @@ class ProbesTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 1)
+    @Tag("slow")
     void membersOfOtherServicesAreNoReplicas(SimulatedCluster cluster) {
         for (int i = 0; i < cluster.size(); i++)
             cluster.node(i).services().register(Service.named(i < 2 ? "orders" : "billing"));
@@ -80,6 +83,7 @@ class ProbesTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aNodeThatIsCutOffGoesOutWhileTheOthersAreListedAsReady(SimulatedCluster cluster) {
         useProvider(cluster);
         Fault partition = cluster.partition(0);
@@ -89,6 +93,7 @@ class ProbesTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void halfStayReadyIfAllAreCutOff(SimulatedCluster cluster) {
         useProvider(cluster);
         cluster.loss(1);
@@ -116,6 +121,7 @@ class ProbesTest {
     }
 
     @GrapevineTest(nodes = 6, seeds = 1)
+    @Tag("slow")
     void agentsAreNoReplicasOfAnApplicationWithoutAService(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder((i < 2 ? "worker-" : "agent-") + i));
         cluster.runFor(ofSeconds(10));

@@ -11,6 +11,7 @@ import dev.grapevine.runtime.ExtensionHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 class ReadBarrierTest {
@@ -32,6 +33,7 @@ class ReadBarrierTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 5)
+    @Tag("slow")
     void aMinorityNeverReadsAnOldValue(SimulatedCluster cluster) {
         map(cluster, 4).put("k", "old").join().replicatedToAll().join();
         Fault partition = cluster.partition(0, 1);
@@ -60,6 +62,7 @@ class ReadBarrierTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void aMinorityThatRestartsDoesNotTakeItselfForTheCluster(SimulatedCluster cluster, @TempDir Path folder) {
         cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(folder.resolve("node-" + i)));
         cluster.node(0).initialSync().join();

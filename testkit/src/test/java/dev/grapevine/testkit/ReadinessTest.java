@@ -71,6 +71,7 @@ class ReadinessTest {
     }
 
     @GrapevineTest(nodes = 2, seeds = 4)
+    @Tag("slow")
     void aNewcomerThatIsCutOffRightAfterItsJoinIsNotReady(SimulatedCluster cluster) {
         SlowState.limit(cluster);
         cluster.node(0)

@@ -70,6 +70,7 @@ class ReplicationWaitTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void aSlowMemberIsNamedAndBlocksOnlyTheWaitsThatNeedIt(SimulatedCluster cluster) {
         SlowState.limit(cluster);
         for (int i = 0; i < 15; i++)

@@ -116,6 +116,7 @@ class ReturningMemberTest {
     }
 
     @Test
+    @Tag("slow")
     void aYoungDiskIsMergedExceptForWritesThatLostToADeleteOrAnExpiredValue() {
         stop(3, 4, 5);
         Fault partition = cluster.partition(2);

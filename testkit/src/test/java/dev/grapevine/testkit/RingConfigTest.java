@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tag filters, weights and options that conflict, differ between members, or do not fit the cluster. */
@@ -110,6 +111,7 @@ class RingConfigTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void aRollingRestartRaisesTheExpectedSize(SimulatedCluster cluster) {
         OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
         monitor.awaitOwners(TIMEOUT);

@@ -8,6 +8,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Status;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,7 @@ class RingRecoveryTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 5)
+    @Tag("slow")
     void aMajorityThatRestartsUnderItsNamesRecoversTheRing(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         cluster.crash(1);
@@ -96,6 +98,7 @@ class RingRecoveryTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void aMajorityThatReturnsUnderNewNamesNeedsForceLeave(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         cluster.crash(1);
@@ -115,6 +118,7 @@ class RingRecoveryTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void forceLeaveAlsoWorksForVotersThatWereReaped(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(20)));
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
@@ -137,6 +141,7 @@ class RingRecoveryTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 5)
+    @Tag("slow")
     void membersThatAllLeaveAtOnceHandTheirVotesToTheNewOnes(SimulatedCluster cluster) {
         OwnershipMonitor monitor = OwnershipMonitor.started(cluster);
         for (int i = 0; i < 3; i++) cluster.add();

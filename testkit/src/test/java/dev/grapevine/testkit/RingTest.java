@@ -178,6 +178,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void aPausedMemberGivesUpItsKeysWhenItWakes(SimulatedCluster cluster) {
         joinAll(cluster);
         cluster.pause(2);
@@ -230,6 +231,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
+    @Tag("slow")
     void aRequestThatMayHaveBeenHandledIsNotReportedAsRejected(SimulatedCluster cluster) {
         int[] handled = {0};
         cluster.deploy(node -> node.rpc()
@@ -254,6 +256,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void aNodeThatHasNotJoinedOwnsNothing(SimulatedCluster cluster) {
         openAll(cluster);
         Fault late = cluster.partition(0, 1, 2);
@@ -315,6 +318,7 @@ class RingTest {
 
     @ParameterizedTest(name = "{0} expected members")
     @ValueSource(ints = {0, 4})
+    @Tag("slow")
     void aSlowListenerDelaysNoKeyOfACrashedMember(int expectedMembers) {
         try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
             if (expectedMembers > 0) options = RingOptions.exclusive(expectedMembers);
@@ -395,6 +399,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 9, seeds = 1)
+    @Tag("slow")
     void theSuccessorOfAKeyWasOneOfItsReplicas(SimulatedCluster cluster) {
         for (int i = 0; i < 9; i++) cluster.node(i).setTags(Map.of("zone", "z" + i % 3));
         openAll(cluster);

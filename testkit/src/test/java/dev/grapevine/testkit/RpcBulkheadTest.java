@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RpcBulkheadTest {
     @ParameterizedTest(name = "{0} requests of {1} bytes every 100 ms")
     @CsvSource({"150, 1", "8, 500000"})
+    @Tag("slow")
     void onlyTheCallerThatFloodsAHandlerIsRejected(int count, int sizeBytes) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(index == 2 ? 128 << 20 : 1 << 30));
@@ -89,6 +91,7 @@ class RpcBulkheadTest {
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
+    @Tag("slow")
     void theLargestPayloadPassesWithASmallHeap(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(128 << 20));
         cluster.awaitJoined();

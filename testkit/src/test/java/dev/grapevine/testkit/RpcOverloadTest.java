@@ -130,6 +130,7 @@ class RpcOverloadTest {
 
     @ParameterizedTest
     @CsvSource({"20, 200", "1000, 200", "1600, 30"})
+    @Tag("slow")
     void aSlowHandlerThatScalesIsNotThrottled(int millis, int perSecond) {
         method(2).onRequest(request -> respondAfter(millis, request));
         offer(perSecond, 8, i -> plain(0));

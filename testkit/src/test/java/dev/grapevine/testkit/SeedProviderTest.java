@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SeedProviderTest {
@@ -165,6 +166,7 @@ class SeedProviderTest {
     }
 
     @Test
+    @Tag("slow")
     void aLargerClusterPollsNoMoreOften() {
         try (SimulatedCluster cluster = SimulatedCluster.of(120, 7)) {
             cluster.seedProvider(registry);

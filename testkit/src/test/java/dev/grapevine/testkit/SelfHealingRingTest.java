@@ -129,6 +129,7 @@ class SelfHealingRingTest {
     }
 
     @Test
+    @Tag("slow")
     void anOutageCostsNothingWhileAllAreConnectedEvenDuringARollout() {
         start(5, 1);
         reachesArbiter = index -> false;
@@ -170,6 +171,7 @@ class SelfHealingRingTest {
     }
 
     @Test
+    @Tag("slow")
     void anEvictedMemberCannotTakeOverWhenTheOthersLoseTheArbiter() {
         start(3, 1);
         cluster.partition(2);
@@ -225,6 +227,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"1,alone", "3,one host", "3,required"})
+    @Tag("slow")
     void forceDeletedPodsStopBeforeTheirSuccessorStarts(int pods, String why) {
         if (why.equals("one host")) tags = index -> Map.of("host", "worker-1");
         if (why.equals("required")) options = THREE.withArbiterRequired();
@@ -251,6 +254,7 @@ class SelfHealingRingTest {
     }
 
     @Test
+    @Tag("slow")
     void aDeletedRecordIsWrittenAgain() {
         start(3, 1);
         cluster.partition(2);
@@ -313,6 +317,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
+    @Tag("slow")
     void theRingSaysThatItHasStoppedAndResumesWhenOthersHaveTheAddresses(boolean areUnlisted) {
         hasArbiter = index -> false;
         start(3, 1);
@@ -329,6 +334,7 @@ class SelfHealingRingTest {
     }
 
     @Test
+    @Tag("slow")
     void aDeletedPodIsNoProofOfDeath() {
         hasArbiter = index -> false;
         start(3, 1);
@@ -359,6 +365,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"0,1", "1,2", "2,3", "3,0", "0,2", "1,3"})
+    @Tag("slow")
     void aDrainRightAfterALossStopsNothing(int lost, int drained) {
         hasArbiter = index -> false;
         start(4, 1);
@@ -422,6 +429,7 @@ class SelfHealingRingTest {
 
     @ParameterizedTest
     @CsvSource({"2,0", "2,1", "3,0"})
+    @Tag("slow")
     void aPodThatWakesUpDoesNotBlameTheOthers(int pods, int paused) {
         start(pods, 1);
         for (int pause = 0; pause < 6; pause++) {

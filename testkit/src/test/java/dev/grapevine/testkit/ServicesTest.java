@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +103,7 @@ class ServicesTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 10)
+    @Tag("slow")
     void aMemberThatStartsLaterCountsFromTheFailureToo(SimulatedCluster cluster) {
         for (Grapevine node : cluster.nodes()) node.services().names();
         cluster.node(2).services().register(Service.named("brief").expiry(Duration.ofSeconds(60)));

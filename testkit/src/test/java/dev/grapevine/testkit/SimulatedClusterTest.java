@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -258,6 +259,7 @@ class SimulatedClusterTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
     void everyWaitEnds(SimulatedCluster cluster) throws Exception {
         Grapevine a = cluster.node(0);
         assertThatThrownBy(() -> a.awaitMembers(4, TIMEOUT))

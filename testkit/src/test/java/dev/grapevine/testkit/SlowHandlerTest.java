@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 
 /** Requests arrive faster than their handler can process them. */
 class SlowHandlerTest {
@@ -54,6 +55,7 @@ class SlowHandlerTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void theQueueBehindAHangingHandlerIsBounded(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);
         node.rpc().method("hang", Codec.STRING, Codec.STRING).onRequest(request -> {

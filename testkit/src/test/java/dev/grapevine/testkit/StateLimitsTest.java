@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class StateLimitsTest {
@@ -144,6 +145,7 @@ class StateLimitsTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    @Tag("slow")
     void aFloodOfCounterNamesIsRejectedAndBlocksNothingElse(SimulatedCluster cluster) {
         start(cluster, i -> true);
         ReplicatedState state = cluster.node(0).state();
@@ -156,6 +158,7 @@ class StateLimitsTest {
 
     // With this seed, the small member's cached member list is still empty when it announces its limit.
     @GrapevineTest(nodes = 3, seeds = 2, firstSeed = 8227767771479103983L)
+    @Tag("slow")
     void writersKeepToTheSmallestHeapWhileItsMemberIsThere(SimulatedCluster cluster) {
         start(cluster, i -> i == 2);
         LwwMap<byte[]> map = map(cluster.node(0), "m");
@@ -170,6 +173,7 @@ class StateLimitsTest {
 
     // With this seed, deltas bring all that is missing while full reconciliation backs off.
     @GrapevineTest(nodes = 1, seeds = 2, firstSeed = 3224136483381115989L)
+    @Tag("slow")
     void aMemberThatIsTooSmallSaysSoAndCatchesUpAfterDeletes(SimulatedCluster cluster) {
         start(cluster, i -> i == 1);
         LwwMap<byte[]> map = map(cluster.node(0), "m");
@@ -188,6 +192,7 @@ class StateLimitsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void membersThatOverflowAfterAPartitionConvergeAfterDeletes(SimulatedCluster cluster) {
         start(cluster, i -> true);
         List<Fault> faults = List.of(cluster.partition(0), cluster.partition(1));

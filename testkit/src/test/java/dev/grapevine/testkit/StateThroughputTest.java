@@ -100,6 +100,7 @@ class StateThroughputTest {
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
+    @Tag("slow")
     void aSlowLinkHoldsTheWriterBackUntilItsQueueIsFull(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("n" + i).heapBytes(128 << 20));
         settle(cluster);
@@ -120,6 +121,7 @@ class StateThroughputTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aSilentMemberHoldsTheWriterBackForOneSecond(SimulatedCluster cluster) {
         settle(cluster);
         cluster.pause(2);
@@ -238,6 +240,7 @@ class StateThroughputTest {
     }
 
     @GrapevineTest(nodes = 30, seeds = 1)
+    @Tag("slow")
     void noValueWaitsForAGossipRoundWhateverItsSize(SimulatedCluster cluster) {
         settle(cluster);
         for (int bytes = 1_000; bytes <= 1_024_000; bytes *= 2) {

@@ -115,6 +115,7 @@ class TopicFlowTest {
 
     @ParameterizedTest(name = "{0} loss")
     @ValueSource(doubles = {0, 0.01})
+    @Tag("slow")
     void noTimerLimitsTheRate(double loss) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             List<Subscriber> subscribers = subscribe(cluster, 1 << 30);
@@ -125,6 +126,7 @@ class TopicFlowTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void aFlowNeedsNoTcp(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
         cluster.dropTcp(0, 1, 2);
@@ -299,6 +301,7 @@ class TopicFlowTest {
 
     /** With a partial view no tree is precomputed, so the flood starts while most members have no parent. */
     @GrapevineTest(nodes = 12, seeds = 2)
+    @Tag("slow")
     void membersWithoutAParentAreWaitedForToo(SimulatedCluster cluster) {
         cluster.settings(index ->
                 Grapevine.builder("node-" + index).heapBytes(SMALL_HEAP).partialView());

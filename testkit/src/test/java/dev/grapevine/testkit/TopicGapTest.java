@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,6 +35,7 @@ class TopicGapTest {
     /** In a pattern, each dot is a message that arrives, and each x one that does not. */
     @ParameterizedTest(name = "{0}, {1}, {2} more")
     @CsvSource({"RELIABLE, .x., 0", "RELIABLE, ..xxx.x..x., 0", "RELIABLE, .x., 100", "FIFO, .x.x., 0"})
+    @Tag("slow")
     void aJoinerGetsTheMessagesBehindTheGapAndALossEvent(Guarantee guarantee, String pattern, int more) {
         try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
             cluster.awaitJoined();

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 
 /** What a partitioned subscriber gets after the partition heals: retained messages, and a loss event for the rest. */
 class TopicRetentionTest {
@@ -40,6 +41,7 @@ class TopicRetentionTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
     void theBufferLimitEvictsTheOldestMessagesDespiteTheRetention(SimulatedCluster cluster) {
         int bufferBytes = 2 << 20;
         cluster.settings(index -> Grapevine.builder("node-" + index).topicBufferBytes(bufferBytes));

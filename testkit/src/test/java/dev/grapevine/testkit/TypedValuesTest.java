@@ -33,6 +33,7 @@ import junit.framework.TestResult;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TypedValuesTest {
@@ -309,6 +310,7 @@ class TypedValuesTest {
     }
 
     @Test
+    @Tag("slow")
     void theMapViewPassesGuavasSuite() {
         TestStringMapGenerator generator = new TestStringMapGenerator() {
             private int maps;

@@ -23,6 +23,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,6 +68,7 @@ class ZonesTest {
 
     @ParameterizedTest(name = "{0} writes of {1} bytes")
     @CsvSource({"40,900,15", "3,200000,700", "150,2000,1"})
+    @Tag("slow")
     void aWriteEntersEachZoneAboutOnce(int writes, int bytes, int pauseMillis) {
         long before = crossed();
         for (int i = 0; i < writes; i++) {

@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +89,7 @@ class ServiceStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void aSmallChangeAppendsLittleAndTheFileStaysBounded() throws IOException {
         Map<String, Entry> written;
         try (ServiceStore store = new ServiceStore(directory)) {
@@ -109,6 +111,7 @@ class ServiceStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void aFailedWriteIsReportedToTheCallerAndToHealthAndMadeUpFor() throws IOException {
         try (ServiceStore store = new ServiceStore(directory)) {
             Path obstacle = directory.resolve("services");
@@ -135,6 +138,7 @@ class ServiceStoreTest {
 
     /** A service without its checks would pass. */
     @Test
+    @Tag("slow")
     void aFlippedBitIsReportedIfItCostsAnythingAndLeavesNoServiceWithoutItsChecks() throws IOException {
         write(service("a", 1), service("b", 1), maintenance("a"), maintenance("b"));
         Map<String, Entry> written = recover();

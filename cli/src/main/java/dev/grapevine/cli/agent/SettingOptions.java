@@ -44,7 +44,8 @@ final class SettingOptions implements IModelTransformer {
         return OptionSpec.builder(nameOf(setting))
                 .type(isFlag ? Boolean.class : String.class)
                 .paramLabel(label(setting))
-                .description(firstSentence.replace("`", "") + (byDefault.isEmpty() ? "" : " Default: " + byDefault + "."))
+                .description(
+                        firstSentence.replace("`", "") + (byDefault.isEmpty() ? "" : " Default: " + byDefault + "."))
                 .build();
     }
 

@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -53,6 +54,7 @@ class EverythingIsRecordableTest {
     private final List<String> unrecordable = new ArrayList<>();
 
     @Test
+    @Tag("slow")
     void everyCommandEventAndSettingIsRecordable() throws ClassNotFoundException {
         int commands = 0;
         URL core = NodeSettings.class.getProtectionDomain().getCodeSource().getLocation();

@@ -96,6 +96,7 @@ class ReconcilerTest {
      */
     @ParameterizedTest(name = "{0} common, {1} local only, {2} remote only")
     @CsvSource({"50, 20, 60", "50, 60, 20", "100, 40, 50", "30, 10, 300", "1000, 20, 20", "1000, 100, 200"})
+    @Tag("slow")
     void aCommonIdIsNeverReportedAsInitiatorOnly(int common, int localOnly, int remoteOnly) {
         SplittableRandom random = new SplittableRandom(common + localOnly);
         for (int run = 0; run < TestRuns.size(20, 100); run++) {
@@ -200,6 +201,7 @@ class ReconcilerTest {
     /** Corrupt bytes either decode or are rejected, and never change the set. */
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
+    @Tag("slow")
     void hostileBytesChangeNothing(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         IdSets sets = IdSets.differing(500, 40, 40, random);

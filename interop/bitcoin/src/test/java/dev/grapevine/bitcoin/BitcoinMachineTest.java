@@ -139,6 +139,7 @@ class BitcoinMachineTest {
     }
 
     @Test
+    @Tag("slow")
     void aTransactionReachesEveryNodeOnceAndNeedsItsParents() {
         node();
         for (int i = 1; i < 20; i++) node(i - 1, i / 2, i / 3);
@@ -222,6 +223,7 @@ class BitcoinMachineTest {
     }
 
     @Test
+    @Tag("slow")
     void badBytesAreCountedAndFloodsAreBounded() {
         Host node = node();
         ScriptedPeer scriptedPeer = scriptedPeer(0);
@@ -604,6 +606,7 @@ class BitcoinMachineTest {
 
     /** Headers are free on regtest. */
     @Test
+    @Tag("slow")
     void survivesABranchPrunedWhileItArrives() {
         Host node = node();
         mine(node, Fixtures.chain(GENESIS, 0, 0, 200));
@@ -619,6 +622,7 @@ class BitcoinMachineTest {
     }
 
     @Test
+    @Tag("slow")
     void headerSyncResumesAfterTheSyncPeerCrashes() {
         List<Block> blocks = Fixtures.chain(GENESIS, 0, 0, 4_100);
         List<Host> full = List.of(node(), node());

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a node that only listens. */
@@ -27,6 +28,7 @@ class PeerObserverTest {
 
     /** Eight peers get seven transactions a second, and trickle them as Bitcoin Core does to inbound peers. */
     @Test
+    @Tag("slow")
     void measuresPropagationOnAModelOfTheMainNetwork() {
         SimulatedNetwork main = new SimulatedNetwork(Network.MAIN);
         Host observer = main.node(BitcoinSettings::listenOnly);

@@ -185,6 +185,7 @@ class ScenarioTest {
     }
 
     @Test
+    @Tag("slow")
     void clustersStayIsolatedDespiteSwappedAddressesAndSeeds() {
         ScenarioResult result = new ScenarioRun(Scenario.read("two-clusters", 2, Map.of())).run();
         assertThat(result.violations()).isEmpty();
@@ -283,6 +284,7 @@ class ScenarioTest {
     }
 
     @Test
+    @Tag("slow")
     void seedSearchFindsAndShrinksAViolation() throws Exception {
         String source = file("""
                 nodes = 16
