@@ -25,7 +25,7 @@ final class CatalogWatcher {
     private final Catalog catalog;
     private final Set<String> changedHosts = ConcurrentHashMap.newKeySet();
     private final Set<String> changedServices = ConcurrentHashMap.newKeySet();
-    // The previous state, by name in lower case; confined to the watcher's thread once that has started.
+    // The previous state, by name in lower case; confined to the periodic task once that has started.
     private final Map<String, Host> hosts = new HashMap<>();
     private final Map<String, Map<InstanceKey, Instance>> services = new HashMap<>();
     private boolean synced;
@@ -40,16 +40,10 @@ final class CatalogWatcher {
         catalog.onHost(watcher.changedHosts::add);
         catalog.onService(watcher.changedServices::add);
         watcher.compare();
-        Thread.ofVirtual().name("catalog-watcher").start(() -> watcher.run(listener));
-    }
-
-    private void run(Consumer<CatalogChange> listener) {
-        try {
-            for (; !catalog.node().isClosed(); Thread.sleep(BATCH_INTERVAL))
-                CatalogChange.summarized(compare()).forEach(listener);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        catalog.node()
+                .every(
+                        BATCH_INTERVAL,
+                        () -> CatalogChange.summarized(watcher.compare()).forEach(listener));
     }
 
     private List<CatalogChange> compare() {

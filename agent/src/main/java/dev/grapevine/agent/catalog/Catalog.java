@@ -91,7 +91,6 @@ public final class Catalog implements CatalogView {
             index.markChanged(CHECKS);
         });
         zones = new NearestZones(node, () -> serviceNames().forEach(name -> index.markChanged(serviceResource(name))));
-        zones.start();
         external.start();
         sync();
     }

@@ -29,7 +29,7 @@ final class ConfirmedStatuses {
         this.onConfirmed = onConfirmed;
         node.onMember(change -> observe(change.member()));
         node.members().forEach(this::observe);
-        Thread.ofVirtual().name("confirmed-statuses").start(this::run);
+        node.every(CHECK_INTERVAL, this::confirm);
     }
 
     /** Returns the member with its last confirmed status. */
@@ -54,14 +54,6 @@ final class ConfirmedStatuses {
         unconfirmed.remove(name);
         if (status == Status.ALIVE) confirmed.put(name, status);
         else confirmed.remove(name);
-    }
-
-    private void run() {
-        try {
-            for (; !node.isClosed(); Thread.sleep(CHECK_INTERVAL)) confirm();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     private synchronized void confirm() {

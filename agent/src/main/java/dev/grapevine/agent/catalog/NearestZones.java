@@ -47,9 +47,6 @@ final class NearestZones {
         this.node = node;
         this.onChange = onChange;
         random = new SplittableRandom(node.name().hashCode());
-    }
-
-    void start() {
         node.every(TICK, this::tick);
     }
 
