@@ -25,10 +25,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -51,7 +49,6 @@ public final class Agent implements AutoCloseable, AgentControl {
     private final CountDownLatch terminated = new CountDownLatch(1);
     private String http = "off";
     private volatile String dns = "off";
-    private volatile int dnsPort;
     private @Nullable LocalServices services;
 
     private Agent(Grapevine node, Settings initial, Supplier<Settings> loader) {
@@ -78,7 +75,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         if (http != null) AuthFilter.checkProtected(http, token, settings.getBoolean("http.open"));
         AuthFilter.checkReadToken(token, settings.getString("http.read-token"));
         // Checked before the node starts, so that an agent that will exit does not join.
-        Duration maxStale = settings.getDuration("max-stale");
+        settings.getDuration("max-stale");
         settings.getDuration("checks.min-deregister-after");
         CertificateReloader tls = http == null
                 ? null
@@ -87,7 +84,7 @@ public final class Agent implements AutoCloseable, AgentControl {
 
         Agent agent = new Agent(NodeFactory.start(settings), settings, loader);
         try {
-            agent.open(settings, http, tls, dns, token.isEmpty() ? null : token, maxStale);
+            agent.open(http, tls, dns);
             return agent;
         } catch (IOException e) {
             agent.close();
@@ -108,46 +105,40 @@ public final class Agent implements AutoCloseable, AgentControl {
     }
 
     private void open(
-            Settings settings,
             @Nullable InetSocketAddress httpAddress,
             @Nullable CertificateReloader tls,
-            @Nullable InetSocketAddress dnsAddress,
-            @Nullable String token,
-            Duration maxStale)
+            @Nullable InetSocketAddress dnsAddress)
             throws IOException {
-        Path directory = settings.dataDirectory();
+        Path directory = initial.dataDirectory();
         if (directory != null) Files.createDirectories(directory);
         Catalog catalog = new Catalog(
                 node,
-                settings.getString("datacenter"),
-                settings.getBoolean("keep-health-when-isolated"),
-                maxStale,
+                initial.getString("datacenter"),
+                initial.getBoolean("keep-health-when-isolated"),
+                initial.getDuration("max-stale"),
                 new BlockingQueryIndex(directory == null ? null : directory.resolve("index")));
-        LocalServices local = new LocalServices(
-                catalog,
-                settings.getBoolean("checks.scripts"),
-                settings.getDuration("checks.min-deregister-after"),
-                directory);
+        Duration minDeregisterAfter = initial.getDuration("checks.min-deregister-after");
+        LocalServices local =
+                new LocalServices(catalog, initial.getBoolean("checks.scripts"), minDeregisterAfter, directory);
         resources.add(local);
-        resources.add(new ExternalChecks(catalog, settings.getDuration("checks.min-deregister-after")));
+        resources.add(new ExternalChecks(catalog, minDeregisterAfter));
         services = local;
-        apply(settings);
+        apply(initial);
         if (httpAddress != null) {
-            Set<String> names = new HashSet<>(AuthFilter.localHostNames());
-            names.addAll(settings.getList("http.names"));
+            String token = initial.getString("http.token");
             List<Route> routes = new Routes(
                             catalog,
                             local,
                             new ExternalServices(catalog, directory != null),
                             this,
-                            token != null,
-                            settings.getBoolean("http.prefer-zone"))
+                            !token.isEmpty(),
+                            initial.getBoolean("http.prefer-zone"))
                     .table();
-            String readToken = settings.getString("http.read-token");
-            AuthFilter auth = new AuthFilter(token, readToken.isEmpty() ? null : readToken, names);
-            int connections = (int) Math.min(settings.getLong("http.max-connections-per-client"), Integer.MAX_VALUE);
+            AuthFilter auth =
+                    new AuthFilter(token, initial.getString("http.read-token"), initial.getList("http.names"));
+            int connections = (int) Math.min(initial.getLong("http.max-connections-per-client"), Integer.MAX_VALUE);
             ApiServer api = listen(
-                    "http.address = " + settings.getString("http.address"),
+                    "http.address = " + initial.getString("http.address"),
                     () -> new ApiServer(httpAddress, tls, auth, routes, connections));
             resources.add(api);
             if (tls != null) node.onHealthCheck(tls);
@@ -155,11 +146,11 @@ public final class Agent implements AutoCloseable, AgentControl {
         }
         if (dnsAddress != null) {
             DnsServer server = listen(
-                    "dns.address = " + settings.getString("dns.address"),
-                    () -> new DnsServer(dnsAddress, new DnsResolver(catalog, settings.dns())));
+                    "dns.address = " + initial.getString("dns.address"),
+                    () -> new DnsServer(dnsAddress, new DnsResolver(catalog, initial.dns())));
             resources.add(server);
-            dnsPort = server.port();
-            dns = Address.of(dnsAddress.getAddress().getAddress(), dnsPort).toString();
+            dns = Address.of(dnsAddress.getAddress().getAddress(), server.port())
+                    .toString();
         }
     }
 
@@ -202,7 +193,7 @@ public final class Agent implements AutoCloseable, AgentControl {
 
     private synchronized void apply(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
-        Definitions configured = Definitions.load(settings, local.allowsScripts());
+        Definitions configured = Definitions.load(settings, initial.getBoolean("checks.scripts"));
         node.setTags(settings.getMap("tags")); // the last step that can reject its input
         local.configure(configured.services(), configured.checks());
         configured.warnings().forEach(LOG::warn);
@@ -226,14 +217,6 @@ public final class Agent implements AutoCloseable, AgentControl {
 
     Grapevine node() {
         return node;
-    }
-
-    String httpAddress() {
-        return http;
-    }
-
-    int dnsPort() {
-        return dnsPort;
     }
 
     /** Blocks until the agent is closed. */

@@ -102,7 +102,8 @@ class AgentIT {
     }
 
     private HttpRequest.Builder request(Agent agent, String path) {
-        return HttpRequest.newBuilder(URI.create(agent.httpAddress() + path)).timeout(Duration.ofSeconds(60));
+        return HttpRequest.newBuilder(URI.create(agent.addresses().http() + path))
+                .timeout(Duration.ofSeconds(60));
     }
 
     private HttpResponse<String> get(Agent agent, String path) throws Exception {
@@ -125,7 +126,7 @@ class AgentIT {
 
     private static Message dnsQuery(Agent agent, String name, int type, boolean tcp) throws Exception {
         SimpleResolver resolver =
-                new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), agent.dnsPort()));
+                new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), TestAgents.dnsPort(agent)));
         resolver.setTCP(tcp);
         return resolver.send(Message.newQuery(Record.newRecord(Name.fromString(name), type, DClass.IN)));
     }
@@ -323,8 +324,8 @@ class AgentIT {
     private static byte[] udpExchange(Agent agent, byte[] question) throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.setSoTimeout(10_000);
-            socket.send(
-                    new DatagramPacket(question, question.length, InetAddress.getLoopbackAddress(), agent.dnsPort()));
+            socket.send(new DatagramPacket(
+                    question, question.length, InetAddress.getLoopbackAddress(), TestAgents.dnsPort(agent)));
             DatagramPacket packet = new DatagramPacket(new byte[4_096], 4_096);
             socket.receive(packet);
             return Arrays.copyOf(packet.getData(), packet.getLength());
@@ -354,7 +355,7 @@ class AgentIT {
         put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Port\": 80}");
         List<Socket> idle = new ArrayList<>();
         try {
-            for (int i = 0; i < 200; i++) idle.add(new Socket(InetAddress.getLoopbackAddress(), a.dnsPort()));
+            for (int i = 0; i < 200; i++) idle.add(new Socket(InetAddress.getLoopbackAddress(), TestAgents.dnsPort(a)));
             assertThat(dnsQuery(a, "web.service.consul.", Type.A, true).getSection(Section.ANSWER))
                     .hasSize(1);
         } finally {
@@ -365,7 +366,7 @@ class AgentIT {
     @Test
     void theHeaderSizeIsLimitedBeforeAuthentication() throws Exception {
         Agent a = start("a", Map.of("http.token", "secret"));
-        URI uri = URI.create(a.httpAddress());
+        URI uri = URI.create(a.addresses().http());
         try (Socket socket = new Socket(uri.getHost(), uri.getPort())) {
             socket.setSoTimeout(10_000);
             String start = "GET / HTTP/1.1\r\nX: " + "x".repeat(40_000) + "\r\n"; // the header section never ends
@@ -861,13 +862,14 @@ class AgentIT {
                         start("a", Map.of("http.certificate", chain.toString(), "http.private-key", chain.toString())))
                 .hasMessageContaining("openssl");
         Agent a = start("a", Map.of("http.certificate", chain.toString(), "http.private-key", key.toString()));
-        assertThat(a.httpAddress()).startsWith("https://127.0.0.1:");
+        assertThat(a.addresses().http()).startsWith("https://127.0.0.1:");
         assertThat(subject(a)).isEqualTo("CN=first");
 
         Agent b = start("b", Map.of());
         for (boolean skip : new boolean[] {true, false})
             put(b, "/v1/agent/service/register", """
-                {"Name": "skip-%1$s", "Check": {"HTTP": "%2$s/v1/status/leader", "Interval": "1s", "TLSSkipVerify": %1$s}}""".formatted(skip, a.httpAddress()));
+                {"Name": "skip-%1$s", "Check": {"HTTP": "%2$s/v1/status/leader", "Interval": "1s", "TLSSkipVerify": %1$s}}""".formatted(
+                            skip, a.addresses().http()));
         awaitBody(b, "/v1/health/service/skip-true?passing", "skip-true");
         awaitBody(b, "/v1/health/service/skip-false", "certification path");
 
@@ -898,7 +900,7 @@ class AgentIT {
     }
 
     private static String subject(Agent agent) throws Exception {
-        URI uri = URI.create(agent.httpAddress());
+        URI uri = URI.create(agent.addresses().http());
         try (SSLSocket socket =
                 (SSLSocket) trustingAll().getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
@@ -968,7 +970,7 @@ class AgentIT {
         put(b, "/v1/agent/service/register", "{\"Name\": \"<b>web\", \"Port\": 80}");
         try (Chromium browser = new Chromium()) {
             Page page = browser.page();
-            page.navigate(a.httpAddress() + "/");
+            page.navigate(a.addresses().http() + "/");
             browser.awaitText("#services", "<b>web");
             browser.awaitText("#summary", "2 alive");
             assertThat(page.evaluate("getComputedStyle(document.body).getPropertyValue('--paper')"))

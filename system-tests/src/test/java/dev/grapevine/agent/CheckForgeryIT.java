@@ -23,7 +23,7 @@ class CheckForgeryIT {
     @Test
     void aCheckCannotReadItsOwnAgent() throws Exception {
         Agent a = agents.startReady("a", Map.of());
-        assertThat(outputOf(a, a.httpAddress() + "/v1/agent/self")).contains("HTTP 403");
+        assertThat(outputOf(a, a.addresses().http() + "/v1/agent/self")).contains("HTTP 403");
     }
 
     @Test
@@ -31,7 +31,7 @@ class CheckForgeryIT {
         Agent a = agents.startReady("a", Map.of());
         Agent b = agents.startReady("b", Map.of());
         HttpServer service = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", exchange -> {
-            exchange.getResponseHeaders().add("Location", b.httpAddress() + "/v1/agent/self");
+            exchange.getResponseHeaders().add("Location", b.addresses().http() + "/v1/agent/self");
             exchange.sendResponseHeaders(302, -1);
         });
         service.start();
@@ -46,6 +46,6 @@ class CheckForgeryIT {
     @Test
     void aCheckCanTellWhetherAnAgentIsUp() throws Exception {
         Agent a = agents.startReady("a", Map.of());
-        assertThat(outputOf(a, a.httpAddress() + "/v1/status/leader")).contains("HTTP 200");
+        assertThat(outputOf(a, a.addresses().http() + "/v1/status/leader")).contains("HTTP 200");
     }
 }

@@ -155,7 +155,7 @@ class ConsulReadsIT {
         Agent a = agents.startReady("a", Map.of());
         JsonNode self = JSON.readTree(agents.get(a, "/v1/agent/self").body());
         assertThat(self.at("/Config/Version").asString()).isEqualTo("1.8.0");
-        assertThat(self.at("/DebugConfig/DNSPort").asInt()).isEqualTo(a.dnsPort());
+        assertThat(self.at("/DebugConfig/DNSPort").asInt()).isEqualTo(TestAgents.dnsPort(a));
         assertThat(JSON.readTree(agents.get(a, "/v1/agent/metrics").body())
                         .path("Timestamp")
                         .asString())

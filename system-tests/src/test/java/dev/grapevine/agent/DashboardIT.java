@@ -38,7 +38,7 @@ class DashboardIT {
                         + " 'Check': {'TTL': '1h', 'Status': 'passing'}}");
         try (Chromium browser = new Chromium()) {
             Page page = browser.page();
-            page.navigate(a.httpAddress() + "/ui");
+            page.navigate(a.addresses().http() + "/ui");
             browser.awaitText("#services", "1 of 1");
             browser.awaitText("#events", "web on b: registered");
             browser.awaitText("#problems-part", "all checks are passing");
@@ -85,7 +85,7 @@ class DashboardIT {
             putWithToken(a, "/v1/kv/" + key, "größe <b>");
         try (Chromium browser = new Chromium()) {
             Page page = browser.page();
-            page.navigate(a.httpAddress().toString().replace("//", "//anyone:reader@") + "/");
+            page.navigate(a.addresses().http().toString().replace("//", "//anyone:reader@") + "/");
             browser.awaitText("#events", name);
             page.click("#services a");
             browser.awaitText("#instances-rest", "50 of 60 shown");
@@ -131,7 +131,7 @@ class DashboardIT {
             topic.publish("one").join();
 
             Page page = browser.page();
-            page.navigate(agent.httpAddress() + "/#/state");
+            page.navigate(agent.addresses().http() + "/#/state");
             page.click("#collections a:text-is('shop/prices?')");
             browser.awaitText("#entries-part", "111 keys");
             page.click("#pages button:text-is('Next')");

@@ -22,7 +22,7 @@ public final class DashboardPicture {
             register(agents, b, "cache", "sessions");
             Page page = browser.page();
             page.setViewportSize(1200, 820);
-            page.navigate(a.httpAddress() + "/ui");
+            page.navigate(a.addresses().http() + "/ui");
             browser.awaitText("#services", "3 of 3");
             browser.awaitText("#services", "cache");
 

@@ -87,7 +87,7 @@ class DnsIT {
     @Test
     void anAnswerFillsTheSizeThatTheClientOffers() throws Exception {
         Message answer = askByUdp(
-                InetAddress.getLoopbackAddress(), startWithInstances(100).dnsPort(), Type.SRV, 8_192);
+                InetAddress.getLoopbackAddress(), TestAgents.dnsPort(startWithInstances(100)), Type.SRV, 8_192);
         assertThat(answer.getHeader().getFlag(Flags.TC)).isFalse();
         assertThat(answer.getSection(Section.ANSWER)).hasSize(100);
         assertThat(answer.getSection(Section.ADDITIONAL))
@@ -101,7 +101,7 @@ class DnsIT {
         Set<Set<String>> subsets = new HashSet<>();
         Set<List<String>> orders = new HashSet<>();
         for (int i = 0; i < 10; i++) {
-            Message answer = askByUdp(InetAddress.getLoopbackAddress(), agent.dnsPort(), Type.SRV, 1_232);
+            Message answer = askByUdp(InetAddress.getLoopbackAddress(), TestAgents.dnsPort(agent), Type.SRV, 1_232);
             assertThat(answer.getHeader().getFlag(Flags.TC)).isTrue();
             subsets.add(Set.copyOf(data(answer)));
             orders.add(data(answer));
@@ -120,7 +120,7 @@ class DnsIT {
         Agent agent = agents.startReady(
                 "a", Map.of("dns.address", "0.0.0.0:0", "services", List.of(service("web", "10.0.0.1"))));
         awaitAddresses(agent, WEB, "10.0.0.1");
-        assertThat(data(askByUdp(others.getFirst(), agent.dnsPort(), Type.A, 512)))
+        assertThat(data(askByUdp(others.getFirst(), TestAgents.dnsPort(agent), Type.A, 512)))
                 .containsExactly("10.0.0.1");
     }
 

@@ -82,7 +82,8 @@ final class TestAgents implements AfterEachCallback {
     /** @param headers names and values in turn */
     HttpResponse<String> send(Agent agent, String method, String path, String body, String... headers)
             throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(agent.httpAddress() + path))
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        URI.create(agent.addresses().http() + path))
                 .timeout(TIMEOUT)
                 .method(method, BodyPublishers.ofString(body));
         if (withToken.contains(agent)) request.header("X-Consul-Token", TOKEN);
@@ -110,7 +111,11 @@ final class TestAgents implements AfterEachCallback {
 
     /** Asks over UDP, and over TCP if the answer is truncated. */
     static Message dns(Agent agent, String name, int type) throws IOException {
-        return new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), agent.dnsPort()))
+        return new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), dnsPort(agent)))
                 .send(Message.newQuery(Record.newRecord(Name.fromString(name), type, DClass.IN)));
+    }
+
+    static int dnsPort(Agent agent) {
+        return URI.create("dns://" + agent.dnsAddress()).getPort();
     }
 }

@@ -5,11 +5,9 @@ import dev.grapevine.agent.catalog.Host;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.coordinates.Coordinate;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Consul's {@code /v1/coordinate}. Each request asks the members for their current Vivaldi coordinates; one that has
@@ -52,17 +50,11 @@ record CoordinateEndpoints(Catalog catalog) {
     }
 
     private List<Entry> locate(List<Host> hosts) {
-        List<Entry> entries = new ArrayList<>();
-        for (int start = 0; start < hosts.size(); start += MAX_CONCURRENT_LOOKUPS) {
-            List<CompletableFuture<Optional<Entry>>> lookups =
-                    hosts.subList(start, Math.min(start + MAX_CONCURRENT_LOOKUPS, hosts.size())).stream()
-                            .map(host -> catalog.node()
-                                    .coordinate(host.name())
-                                    .thenApply(found -> Optional.of(new Entry(host.name(), "", Coord.of(found))))
-                                    .exceptionally(unknown -> Optional.empty()))
-                            .toList();
-            for (var lookup : lookups) lookup.join().ifPresent(entries::add);
-        }
-        return entries;
+        return ScatterGather.inBatches(
+                hosts,
+                MAX_CONCURRENT_LOOKUPS,
+                host -> catalog.node()
+                        .coordinate(host.name())
+                        .thenApply(found -> Optional.of(new Entry(host.name(), "", Coord.of(found)))));
     }
 }

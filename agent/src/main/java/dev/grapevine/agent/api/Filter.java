@@ -32,7 +32,6 @@ final class Filter {
     private final List<Token> tokens = new ArrayList<>();
     private int position;
     private int depth;
-    private Predicate<Object> predicate = object -> true;
 
     private Filter(String expression, Class<? extends Record> type) {
         this.type = type;
@@ -41,7 +40,7 @@ final class Filter {
 
     /** Parses the request's parameter {@code filter}; without one, every document matches. */
     static Predicate<Object> of(Request request, Class<? extends Record> type) {
-        return request.query("filter").isBlank() ? document -> true : parse(request.query("filter"), type)::matches;
+        return request.query("filter").isBlank() ? document -> true : parse(request.query("filter"), type);
     }
 
     /**
@@ -49,7 +48,7 @@ final class Filter {
      *
      * @throws HttpException 400 if it is malformed or does not fit the type
      */
-    static Filter parse(String expression, Class<? extends Record> type) {
+    static Predicate<Object> parse(String expression, Class<? extends Record> type) {
         Filter filter = new Filter(expression, type);
         Matcher matcher = TOKEN.matcher(expression.strip());
         int end = 0;
@@ -60,20 +59,16 @@ final class Filter {
                     quoted == null ? new Token(matcher.group().strip(), false) : new Token(unquote(quoted), true));
         }
         if (end != expression.strip().length()) throw filter.malformed("unexpected character");
-        filter.predicate = filter.disjunction();
+        Predicate<Object> predicate = filter.disjunction();
         if (filter.position < filter.tokens.size())
             throw filter.malformed(
                     "unexpected '" + filter.tokens.get(filter.position).text() + "'");
-        return filter;
+        return predicate;
     }
 
     private static String unquote(String quoted) {
         String text = quoted.substring(1, quoted.length() - 1);
         return quoted.startsWith("`") ? text : text.replaceAll("\\\\([\"\\\\])", "$1");
-    }
-
-    boolean matches(Object object) {
-        return predicate.test(object);
     }
 
     private HttpException malformed(String reason) {

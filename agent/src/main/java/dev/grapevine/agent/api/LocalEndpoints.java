@@ -19,21 +19,12 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Consul's reads of this host's own services and checks, below {@code /v1/agent}. */
-final class LocalEndpoints {
+record LocalEndpoints(Catalog catalog, LocalServices local) {
     private static final String MAINTENANCE = "maintenance";
     private static final List<String> BY_SEVERITY = List.of("passing", "warning", "critical", MAINTENANCE);
-
-    private final Catalog catalog;
-    private final LocalServices local;
-    private final String host;
-
-    LocalEndpoints(Catalog catalog, LocalServices local) {
-        this.catalog = catalog;
-        this.local = local;
-        this.host = catalog.node().name();
-    }
 
     Response services(Request request) {
         Map<String, AgentService> services = new TreeMap<>();
@@ -62,11 +53,15 @@ final class LocalEndpoints {
 
     Response checks(Request request) {
         Map<String, CheckStatus> checks = new TreeMap<>();
-        for (Check check : local.nodeChecks()) checks.put(check.id(), CheckStatus.of(host, null, check, 0, 0));
+        for (Check check : local.nodeChecks()) checks.put(check.id(), status(null, check));
         for (Service service : local.all())
-            for (Check check : service.checks()) checks.put(check.id(), CheckStatus.of(host, service, check, 0, 0));
+            for (Check check : service.checks()) checks.put(check.id(), status(service, check));
         checks.values().removeIf(Filter.of(request, CheckStatus.class).negate());
         return Consul.json(checks);
+    }
+
+    private CheckStatus status(@Nullable Service service, Check check) {
+        return CheckStatus.of(catalog.node().name(), service, check, 0, 0);
     }
 
     Response healthById(Request request) {
@@ -101,8 +96,8 @@ final class LocalEndpoints {
     private ServiceHealth healthOf(Service service) {
         List<CheckStatus> checks = new ArrayList<>();
         List<Check> ofHost = local.nodeChecks();
-        for (Check check : service.checks()) checks.add(CheckStatus.of(host, service, check, 0, 0));
-        for (Check check : ofHost) checks.add(CheckStatus.of(host, null, check, 0, 0));
+        for (Check check : service.checks()) checks.add(status(service, check));
+        for (Check check : ofHost) checks.add(status(null, check));
         boolean inMaintenance =
                 Stream.concat(service.checks().stream(), ofHost.stream()).anyMatch(Diagnosis::isMaintenance);
         String status =

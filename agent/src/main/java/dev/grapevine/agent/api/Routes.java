@@ -41,7 +41,7 @@ public record Routes(
         OperatorEndpoints operator = new OperatorEndpoints(catalog, control);
         Answers answers = new Answers(catalog.index());
         CatalogEndpoints cluster = new CatalogEndpoints(catalog, answers, preferZone);
-        SelfEndpoints self = new SelfEndpoints(catalog, services, control);
+        SelfEndpoints self = new SelfEndpoints(catalog.node(), catalog, services, control);
         LocalEndpoints local = new LocalEndpoints(catalog, services);
         CoordinateEndpoints coordinates = new CoordinateEndpoints(catalog);
         KvEndpoints kv = new KvEndpoints(catalog, answers);

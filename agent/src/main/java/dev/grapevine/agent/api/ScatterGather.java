@@ -7,7 +7,9 @@ import dev.grapevine.membership.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Sends an RPC to every live member and collects the responses. */
@@ -28,22 +30,25 @@ final class ScatterGather {
     static <T> List<T> request(Grapevine node, String handler, byte[] payload, Parser<T> parser) {
         List<String> members =
                 node.members().stream().filter(Member::isLive).map(Member::name).toList();
+        return inBatches(members, BATCH_SIZE, member -> {
+            long sentNanos = System.nanoTime();
+            return node.rpc()
+                    .method(handler, Codec.BYTES, Codec.BYTES)
+                    .request(member, payload, TIMEOUT)
+                    .thenApply(response -> Optional.ofNullable(
+                            parser.parse(response, sentNanos + (System.nanoTime() - sentNanos) / 2)));
+        });
+    }
+
+    /** Runs one batch of lookups after another. Returns the results, without those that are empty or have failed. */
+    static <M, T> List<T> inBatches(List<M> members, int size, Function<M, CompletableFuture<Optional<T>>> lookup) {
         List<T> results = new ArrayList<>();
-        for (int i = 0; i < members.size(); i += BATCH_SIZE) {
-            List<CompletableFuture<@Nullable T>> batch = new ArrayList<>();
-            for (String member : members.subList(i, Math.min(i + BATCH_SIZE, members.size()))) {
-                long sentNanos = System.nanoTime();
-                batch.add(node.rpc()
-                        .method(handler, Codec.BYTES, Codec.BYTES)
-                        .request(member, payload, TIMEOUT)
-                        .<@Nullable T>thenApply(
-                                response -> parser.parse(response, sentNanos + (System.nanoTime() - sentNanos) / 2))
-                        .exceptionally(failure -> null));
-            }
-            for (CompletableFuture<@Nullable T> pending : batch) {
-                T result = pending.join();
-                if (result != null) results.add(result);
-            }
+        for (int i = 0; i < members.size(); i += size) {
+            List<CompletableFuture<Optional<T>>> batch = members.subList(i, Math.min(i + size, members.size())).stream()
+                    .map(lookup)
+                    .toList();
+            for (var pending : batch)
+                pending.exceptionally(failure -> Optional.empty()).join().ifPresent(results::add);
         }
         return results;
     }

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** How the agent describes itself and its peers to Consul's clients: as client agents of a cluster without servers. */
-final class SelfEndpoints {
+record SelfEndpoints(Grapevine node, Catalog catalog, LocalServices local, AgentControl control) {
     /** Clients enable features by Consul's version. This is the lowest on which Nomad places services. */
     private static final String CONSUL_VERSION = "1.8.0";
 
@@ -53,24 +53,16 @@ final class SelfEndpoints {
             int delegateMax,
             int delegateCur) {}
 
-    private final Catalog catalog;
-    private final Grapevine node;
-    private final String datacenter;
-    private final LocalServices local;
-    private final AgentControl control;
-
-    SelfEndpoints(Catalog catalog, LocalServices local, AgentControl control) {
-        this.catalog = catalog;
-        this.node = catalog.node();
-        this.datacenter = catalog.datacenter();
-        this.local = local;
-        this.control = control;
-    }
-
     Response self(Request request) {
         Member self = node.member(node.name()).orElseThrow();
         var config = new Config(
-                datacenter, datacenter, node.name(), Consul.nodeId(node.name()), REVISION, false, CONSUL_VERSION);
+                catalog.datacenter(),
+                catalog.datacenter(),
+                node.name(),
+                Consul.nodeId(node.name()),
+                REVISION,
+                false,
+                CONSUL_VERSION);
         var coordinate =
                 CoordinateEndpoints.Coord.of(node.coordinate(node.name()).join());
         return Consul.json(new Self(
@@ -87,7 +79,7 @@ final class SelfEndpoints {
         String dns = control.dnsAddress();
         Map<String, Object> config = new TreeMap<>();
         config.put("NodeName", node.name());
-        config.put("Datacenter", datacenter);
+        config.put("Datacenter", catalog.datacenter());
         config.put("AdvertiseAddrLAN", self.address().host());
         config.put("ServerMode", false);
         config.put("ACLsEnabled", false);
@@ -138,7 +130,7 @@ final class SelfEndpoints {
         // The columns of "consul members". A member's own tags of these names remain visible as its node metadata.
         tags.putAll(Map.of(
                 "role", "node",
-                "dc", datacenter,
+                "dc", catalog.datacenter(),
                 "id", Consul.nodeId(member.name()),
                 "build", CONSUL_VERSION + ":grapevine",
                 "segment", "",

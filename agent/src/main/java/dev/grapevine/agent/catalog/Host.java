@@ -26,15 +26,6 @@ public record Host(
         @Nullable Member member,
         String id,
         Map<String, String> taggedAddresses) {
-    /** Creates a host without an id or tagged addresses. */
-    public Host(
-            String name,
-            List<String> addresses,
-            Map<String, String> meta,
-            List<Check> checks,
-            @Nullable Member member) {
-        this(name, addresses, meta, checks, member, "", Map.of());
-    }
 
     static Host of(Member member, List<Check> checks) {
         return new Host(
@@ -42,7 +33,9 @@ public record Host(
                 member.addresses().stream().map(Address::host).toList(),
                 member.tags().asMap(),
                 checks,
-                member);
+                member,
+                "",
+                Map.of());
     }
 
     public String address() {

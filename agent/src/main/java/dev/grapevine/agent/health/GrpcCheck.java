@@ -53,6 +53,7 @@ final class GrpcCheck implements Stream.Listener {
                 spec,
                 target,
                 useTls,
+                null,
                 (session, result) -> session.newStream(new HeadersFrame(head, null, false), new GrpcCheck(result))
                         .thenCompose(stream -> stream.data(
                                 new DataFrame(stream.getId(), request(parts.length > 1 ? parts[1] : ""), true))));

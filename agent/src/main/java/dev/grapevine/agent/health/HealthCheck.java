@@ -28,7 +28,6 @@ final class HealthCheck {
     private Health health;
     private String output = "";
     private String replicatedOutput = "";
-    private boolean hasNewOutput;
     private int successes;
     private int failures;
     private boolean running;
@@ -81,7 +80,6 @@ final class HealthCheck {
         health = previous.health;
         output = previous.output;
         replicatedOutput = previous.replicatedOutput;
-        hasNewOutput = previous.hasNewOutput;
         successes = previous.successes;
         failures = previous.failures;
         criticalSinceNanos = previous.criticalSinceNanos;
@@ -126,7 +124,6 @@ final class HealthCheck {
         updatedNanos = nowNanos;
         // A script's output is limited already, and its end matters most.
         output = definition.type() == CheckType.SCRIPT ? text : shorten(text, spec.maxOutputChars());
-        hasNewOutput = !shorten(output, MAX_REPLICATED_CHARS).equals(replicatedOutput);
         if (changed || isOutputDue(nowNanos)) replicateOutput(nowNanos);
     }
 
@@ -138,15 +135,14 @@ final class HealthCheck {
     }
 
     private boolean isOutputDue(long nowNanos) {
-        return hasNewOutput
-                && nowNanos - replicatedNanos
-                        >= (health == Health.PASSING ? PASSING_OUTPUT_INTERVAL_NANOS : FAILING_OUTPUT_INTERVAL_NANOS);
+        long interval = health == Health.PASSING ? PASSING_OUTPUT_INTERVAL_NANOS : FAILING_OUTPUT_INTERVAL_NANOS;
+        return nowNanos - replicatedNanos >= interval
+                && !shorten(output, MAX_REPLICATED_CHARS).equals(replicatedOutput);
     }
 
     private void replicateOutput(long nowNanos) {
         replicatedOutput = shorten(output, MAX_REPLICATED_CHARS);
         replicatedNanos = nowNanos;
-        hasNewOutput = false;
     }
 
     /** Returns whether a run is due, which then counts as in progress until {@link #finishRun}. */

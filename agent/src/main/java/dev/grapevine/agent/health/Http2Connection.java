@@ -53,12 +53,8 @@ final class Http2Connection implements Session.Listener {
                         session.ping(new PingFrame(false), Callback.from(() -> {}, result::completeExceptionally)));
     }
 
-    static CheckResult run(CheckSpec spec, Target target, boolean useTls, Exchange exchange)
-            throws IOException, InterruptedException {
-        return run(spec, target, useTls, null, exchange);
-    }
-
-    private static CheckResult run(
+    /** @param onPong the result if the server answers a PING frame; null if the exchange sends none */
+    static CheckResult run(
             CheckSpec spec, Target target, boolean useTls, @Nullable CheckResult onPong, Exchange exchange)
             throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + spec.timeoutDuration().toNanos();

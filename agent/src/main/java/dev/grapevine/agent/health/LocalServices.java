@@ -66,10 +66,6 @@ public final class LocalServices implements AutoCloseable {
         Configuration.of(services, checks, allowScripts);
     }
 
-    public boolean allowsScripts() {
-        return allowScripts;
-    }
-
     /**
      * Replaces all that came from configuration files. A definition there wins over one with its id that came over HTTP.
      *
@@ -175,7 +171,10 @@ public final class LocalServices implements AutoCloseable {
 
     /** Removes a check; throws an {@link HttpException} 404 if it is unknown. */
     public void removeCheck(String id) {
-        change(() -> inventory.removeCheck(requireCheck(id).definition().id()));
+        change(() -> {
+            if (inventory.check(id) == null) throw new HttpException(404, "unknown check ID: " + id);
+            inventory.removeCheck(id);
+        });
     }
 
     /** Applies an update to a TTL check. */
@@ -212,12 +211,6 @@ public final class LocalServices implements AutoCloseable {
         Service service = inventory.service(id);
         if (service == null) throw new HttpException(404, "unknown service ID: " + id);
         return service;
-    }
-
-    private HealthCheck requireCheck(String id) {
-        HealthCheck check = inventory.check(id);
-        if (check == null) throw new HttpException(404, "unknown check ID: " + id);
-        return check;
     }
 
     /** Returns the services with the current results of their checks, sorted by id. */

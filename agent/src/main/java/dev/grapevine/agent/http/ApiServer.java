@@ -42,7 +42,6 @@ public final class ApiServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
     private static final int ACCEPT_BACKLOG = 1_000;
     private static final int MAX_CONNECTIONS = 10_000;
-    private static final int DEFAULT_CONNECTIONS_PER_CLIENT = 200;
     private static final int MAX_IO_THREADS = 200;
     private static final int MAX_HEADER_BYTES = 32 * 1024;
 
@@ -69,17 +68,8 @@ public final class ApiServer implements AutoCloseable {
      * Binds the address and starts serving.
      *
      * @param tls null for plain HTTP
-     * @throws java.net.BindException if the address is in use
-     */
-    public ApiServer(InetSocketAddress address, @Nullable CertificateReloader tls, AuthFilter auth, List<Route> routes)
-            throws IOException {
-        this(address, tls, auth, routes, DEFAULT_CONNECTIONS_PER_CLIENT);
-    }
-
-    /**
-     * Like {@link #ApiServer(InetSocketAddress, CertificateReloader, AuthFilter, List)}.
-     *
      * @param connectionsPerClient beyond which an address gets 429; 0 for no limit
+     * @throws java.net.BindException if the address is in use
      */
     public ApiServer(
             InetSocketAddress address,

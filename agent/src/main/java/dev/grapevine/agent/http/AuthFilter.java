@@ -6,6 +6,8 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -25,29 +27,22 @@ public final class AuthFilter {
 
     private static final Set<String> PROBES = Set.of("/v1/status/leader", "/livez", "/readyz");
 
-    private final @Nullable String token;
-    private final @Nullable String readToken;
-    private final Set<String> hostNames;
+    private final String token;
+    private final String readToken;
+    private final List<String> hostNames;
 
     /**
      * Creates a filter.
      *
-     * @param token null to require none
-     * @param hostNames the host names that clients may use, besides IP addresses and {@code localhost}
+     * @param token empty to require none
+     * @param readToken a second token, which allows reads of everything but the gossip keys; empty for none
+     * @param hostNames the host names that clients may use, besides IP addresses, {@code localhost} and this host's own
      */
-    public AuthFilter(@Nullable String token, Set<String> hostNames) {
-        this(token, null, hostNames);
-    }
-
-    /**
-     * Creates a filter with a second token, which allows reads of everything but the gossip keys.
-     *
-     * @param readToken null for none
-     */
-    public AuthFilter(@Nullable String token, @Nullable String readToken, Set<String> hostNames) {
+    public AuthFilter(String token, String readToken, Collection<String> hostNames) {
         this.token = token;
         this.readToken = readToken;
-        this.hostNames = hostNames;
+        this.hostNames =
+                Stream.concat(HostName.find().stream(), hostNames.stream()).toList();
     }
 
     /**
@@ -80,7 +75,7 @@ public final class AuthFilter {
     void check(Context context) {
         if (context.header(CHECK_HEADER) != null && !context.path().equals("/v1/status/leader"))
             throw new HttpException(403, "of an agent's API, a health check may request only /v1/status/leader");
-        if (token != null) {
+        if (!token.isEmpty()) {
             if (!presents(context, token) && !serveAnonymously(context)) checkReader(context);
         } else {
             String host = host(context.header("Host"));
@@ -116,7 +111,7 @@ public final class AuthFilter {
     }
 
     private void checkReader(Context context) {
-        if (readToken == null || !presents(context, readToken)) {
+        if (readToken.isEmpty() || !presents(context, readToken)) {
             boolean dashboard = context.path().matches("/|/ui(/.*)?");
             if (dashboard) context.header("WWW-Authenticate", "Basic realm=\"Grapevine\"");
             throw new HttpException(
@@ -167,10 +162,5 @@ public final class AuthFilter {
                 || host.startsWith("[") && host.endsWith("]")
                 || host.matches("[0-9.]+")
                 || hostNames.stream().anyMatch(host::equalsIgnoreCase);
-    }
-
-    /** Returns this host's name, if it has one. */
-    public static Set<String> localHostNames() {
-        return HostName.find().map(Set::of).orElse(Set.of());
     }
 }

@@ -21,7 +21,7 @@ class CatalogChangeTest {
     private static final Check DISK_FULL = new Check("disk", "disk", CRITICAL, "99% full");
 
     private static Host host(String name, Check... checks) {
-        return new Host(name, List.of("10.0.0.1"), Map.of(), List.of(checks), null);
+        return new Host(name, List.of("10.0.0.1"), Map.of(), List.of(checks), null, "", Map.of());
     }
 
     private static Instance web(Health health, String output, Check... more) {

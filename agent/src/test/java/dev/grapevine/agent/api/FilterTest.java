@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.agent.http.HttpException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,7 +41,7 @@ class FilterTest {
                 Map.of("zone", "a", "a.b", "c"));
     }
 
-    private static Filter parse(String expression) {
+    private static Predicate<Object> parse(String expression) {
         return Filter.parse(expression, Document.class);
     }
 
@@ -100,7 +101,7 @@ class FilterTest {
             not (Port == 81 and Port == 82)           | true
             """)
     void evaluatesEveryOperator(String expression, boolean expected) {
-        assertThat(parse(expression).matches(SERVICE)).isEqualTo(expected);
+        assertThat(parse(expression).test(SERVICE)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -134,8 +135,8 @@ class FilterTest {
 
     @Test
     void aQuotedStringMayBeAsLongAsARequest() {
-        Filter filter = parse("Name == \"" + "x\\\"".repeat(10_000) + "\"");
-        assertThat(filter.matches(named("x\"".repeat(10_000)))).isTrue();
-        assertThat(filter.matches(named("x"))).isFalse();
+        Predicate<Object> filter = parse("Name == \"" + "x\\\"".repeat(10_000) + "\"");
+        assertThat(filter.test(named("x\"".repeat(10_000)))).isTrue();
+        assertThat(filter.test(named("x"))).isFalse();
     }
 }

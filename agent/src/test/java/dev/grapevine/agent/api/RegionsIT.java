@@ -208,7 +208,11 @@ class RegionsIT {
             return task.get();
         });
         try (ApiServer server = new ApiServer(
-                        new InetSocketAddress("127.0.0.1", 0), null, new AuthFilter(null, Set.of()), List.of(route));
+                        new InetSocketAddress("127.0.0.1", 0),
+                        null,
+                        new AuthFilter("", "", Set.of()),
+                        List.of(route),
+                        200);
                 HttpClient client = HttpClient.newHttpClient()) {
             var response = client.sendAsync(
                     HttpRequest.newBuilder(URI.create(server.address() + "/v1/health/service/web"))

@@ -21,7 +21,8 @@ class DnsResolverIT {
 
     private static Instance instance(Member member, Service service) {
         return new Instance(
-                new Host(member.name(), List.of(member.address().host()), Map.of(), List.of(), member), service);
+                new Host(member.name(), List.of(member.address().host()), Map.of(), List.of(), member, "", Map.of()),
+                service);
     }
 
     @Test

@@ -44,7 +44,7 @@ class ApiServerIT {
                     return release.get();
                 }));
         return new ApiServer(
-                new InetSocketAddress("127.0.0.1", 0), null, new AuthFilter(null, Set.of()), routes, 0, timeouts);
+                new InetSocketAddress("127.0.0.1", 0), null, new AuthFilter("", "", Set.of()), routes, 0, timeouts);
     }
 
     private CompletableFuture<HttpResponse<String>> get(ApiServer server, String path) {

@@ -35,7 +35,7 @@ class ClientConnectionsIT {
         return new ApiServer(
                 new InetSocketAddress("127.0.0.1", 0),
                 null,
-                new AuthFilter(null, Set.of()),
+                new AuthFilter("", "", Set.of()),
                 List.of(wait),
                 connectionsPerClient,
                 timeouts);

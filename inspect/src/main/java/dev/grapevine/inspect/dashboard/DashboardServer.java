@@ -8,14 +8,13 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** Starts the HTTP server of a command, with the agent's {@code http} settings from the environment. */
 public final class DashboardServer {
     private static final String PREFIX = "GRAPEVINE_HTTP_";
+    private static final int CONNECTIONS_PER_CLIENT = 200;
 
     private final Map<String, String> environment;
 
@@ -40,15 +39,14 @@ public final class DashboardServer {
 
     /** @throws IllegalArgumentException if a setting is invalid */
     public ApiServer listen(InetSocketAddress address, List<Route> routes) throws IOException {
-        Set<String> hostNames = new HashSet<>(AuthFilter.localHostNames());
-        hostNames.addAll(List.of(setting("NAMES").split(",", -1)));
+        List<String> hostNames = List.of(setting("NAMES").split(",", -1));
         String token = setting("TOKEN");
         String chain = setting("CERTIFICATE");
         String key = setting("PRIVATE_KEY");
         try {
             AuthFilter.checkProtected(address, token, isOpen());
             CertificateReloader tls = ApiServer.certificate(chain, key);
-            return new ApiServer(address, tls, new AuthFilter(token.isEmpty() ? null : token, hostNames), routes);
+            return new ApiServer(address, tls, new AuthFilter(token, "", hostNames), routes, CONNECTIONS_PER_CLIENT);
         } catch (BindException e) {
             throw new IOException(
                     "--http " + address.getHostString() + ":" + address.getPort() + " cannot be used: "
