@@ -159,12 +159,12 @@ public final class Job {
     }
 
     void addReasons(JobTable table, List<NodeHealth.Reason> reasons) {
-        List<JobRecord.Attempt> attempts = table.record(name).attempts();
+        JobRecord record = table.record(name);
+        List<JobRecord.Attempt> attempts = record.attempts();
         long overdueMillis = table.overdueMillis(machine);
         if (overdueMillis
                 > Math.max(
                         GroupHealth.STALL.toMillis(), options.misfireThreshold().toMillis())) {
-            boolean isRunning = !attempts.isEmpty() && attempts.getFirst().outcome() == JobRecord.Outcome.RUNNING;
             reasons.add(new NodeHealth.Reason(
                     NodeHealth.Kind.JOB_OVERDUE,
                     List.of(name),
@@ -172,7 +172,7 @@ public final class Job {
                             + runner.ring
                                     .unavailableReason()
                                     .orElse(
-                                            isRunning
+                                            record.isRunning()
                                                     ? "an earlier run on "
                                                             + attempts.getFirst()
                                                                     .member() + " has not ended"

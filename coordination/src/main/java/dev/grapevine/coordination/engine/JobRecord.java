@@ -76,7 +76,7 @@ public record JobRecord(
         return !schedule.isEmpty();
     }
 
-    boolean isRunning() {
+    public boolean isRunning() {
         return !attempts.isEmpty() && attempts.getFirst().outcome == Outcome.RUNNING;
     }
 

@@ -27,7 +27,7 @@ final class RingLoadBalancer extends LoadBalancer {
     private Map<EquivalentAddressGroup, Connection> connections = new LinkedHashMap<>(); // in the resolver's order
     private @Nullable Routing routing;
 
-    private record Routing(Lookup lookup, String ring, RingOwners owners) {}
+    record Routing(Lookup lookup, String ring, RingOwners owners) {}
 
     private final class Connection {
         private final String member;
@@ -74,12 +74,8 @@ final class RingLoadBalancer extends LoadBalancer {
     @Override
     public Status acceptResolvedAddresses(ResolvedAddresses resolved) {
         Lookup lookup = resolved.getAttributes().get(Lookup.KEY);
-        if (lookup == null) {
-            Status error = Status.UNAVAILABLE.withDescription(
-                    RingLoadBalancerProvider.POLICY + " needs a target of the form grapevine:///SERVICE");
-            handleNameResolutionError(error);
-            return error;
-        }
+        if (lookup == null)
+            return reject(RingLoadBalancerProvider.POLICY + " needs a target of the form grapevine:///SERVICE");
         String ring = resolved.getLoadBalancingPolicyConfig() instanceof String name && !name.isEmpty()
                 ? name
                 : lookup.service();
@@ -87,9 +83,7 @@ final class RingLoadBalancer extends LoadBalancer {
         try {
             owners = RingOwners.of(ring, lookup.members());
         } catch (IllegalArgumentException e) {
-            Status error = Status.UNAVAILABLE.withDescription(e.getMessage());
-            handleNameResolutionError(error);
-            return error;
+            return reject(e.getMessage());
         }
         Map<EquivalentAddressGroup, Connection> before = connections;
         connections = new LinkedHashMap<>();
@@ -100,6 +94,12 @@ final class RingLoadBalancer extends LoadBalancer {
         updatePicker();
         before.values().forEach(Connection::shutdown); // only now does no new call pick them
         return Status.OK;
+    }
+
+    private Status reject(@Nullable String reason) {
+        Status error = Status.UNAVAILABLE.withDescription(reason);
+        handleNameResolutionError(error);
+        return error;
     }
 
     private void updatePicker() {
@@ -117,7 +117,7 @@ final class RingLoadBalancer extends LoadBalancer {
             best = inState.stream().map(connection -> connection.pick).toList();
             overall = state;
         }
-        helper.updateBalancingState(overall, new RingPicker(now.lookup, now.ring, now.owners, byMember, best));
+        helper.updateBalancingState(overall, new RingPicker(now, byMember, best));
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.grapevine.grpc;
 
-import dev.grapevine.RingOwners;
 import io.grpc.LoadBalancer.PickResult;
 import io.grpc.LoadBalancer.PickSubchannelArgs;
 import io.grpc.LoadBalancer.SubchannelPicker;
@@ -12,35 +11,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Picks the connection for each call, from the members and connections at one moment. Thread-safe. */
 final class RingPicker extends SubchannelPicker {
-    private final Lookup lookup;
-    private final String ring;
-    private final RingOwners owners;
+    private final RingLoadBalancer.Routing routing;
     private final Map<String, PickResult> byMember;
     private final List<PickResult> withoutKey;
     private final AtomicInteger turn =
             new AtomicInteger(ThreadLocalRandom.current().nextInt());
 
-    RingPicker(
-            Lookup lookup,
-            String ring,
-            RingOwners owners,
-            Map<String, PickResult> byMember,
-            List<PickResult> withoutKey) {
-        this.lookup = lookup;
-        this.ring = ring;
-        this.owners = owners;
+    RingPicker(RingLoadBalancer.Routing routing, Map<String, PickResult> byMember, List<PickResult> withoutKey) {
+        this.routing = routing;
         this.byMember = byMember;
         this.withoutKey = withoutKey;
     }
 
     @Override
     public PickResult pickSubchannel(PickSubchannelArgs call) {
+        Lookup lookup = routing.lookup();
+        String ring = routing.ring();
         if (withoutKey.isEmpty()) return PickResult.withError(lookup.unavailable("is known"));
         String key = call.getCallOptions().getOption(RingLoadBalancerProvider.KEY);
         if (key == null) return withoutKey.get(Math.floorMod(turn.getAndIncrement(), withoutKey.size()));
         String owner;
         try {
-            owner = owners.owner(key).orElse(null);
+            owner = routing.owners().owner(key).orElse(null);
         } catch (IllegalArgumentException e) { // a picker that throws can break the whole channel
             return PickResult.withDrop(Status.INTERNAL.withDescription("invalid ring key: " + e.getMessage()));
         }

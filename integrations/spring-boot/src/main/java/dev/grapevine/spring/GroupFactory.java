@@ -10,10 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.context.ApplicationContext;
-import org.springframework.core.env.Environment;
 
 /** Opens the application's group, and chooses its size where that can be done safely. */
-final class GroupFactory {
+record GroupFactory(Grapevine node, CoordinationProperties properties, ApplicationContext context) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupFactory.class);
     private static final String EXPECTED_MEMBERS = CoordinationProperties.PREFIX + ".expected-members";
     private static final int VOTERS_WITH_ARBITER = 3;
@@ -21,29 +20,17 @@ final class GroupFactory {
     /** A new ring first waits out a lease. With a shorter one, a slow build machine would lose its locks. */
     private static final RingOptions IN_TESTS = RingOptions.exclusive(1).withLeaseTime(Duration.ofSeconds(2));
 
-    private final Grapevine node;
-    private final CoordinationProperties properties;
-    private final ApplicationContext context;
-    private final Environment environment;
-    private final PropertyGroup errors;
-
-    GroupFactory(Grapevine node, CoordinationProperties properties, ApplicationContext context) {
-        this.node = node;
-        this.properties = properties;
-        this.context = context;
-        environment = context.getEnvironment();
-        errors = new PropertyGroup(CoordinationProperties.PREFIX, context);
-    }
-
     Coordination open() {
         String name = Objects.requireNonNullElse(
-                properties.group(), environment.getProperty("spring.application.name", "default"));
-        RingOptions options = options();
+                properties.group(), context.getEnvironment().getProperty("spring.application.name", "default"));
+        PropertyGroup errors = new PropertyGroup(CoordinationProperties.PREFIX, context);
+        RingOptions options = options(errors);
         return errors.naming("group", () -> Coordination.open(node, name, options));
     }
 
-    private RingOptions options() {
-        if (TestIsolation.applies(context.getBean(GrapevineProperties.class), environment)) return IN_TESTS;
+    private RingOptions options(PropertyGroup errors) {
+        if (TestIsolation.applies(context.getBean(GrapevineProperties.class), context.getEnvironment()))
+            return IN_TESTS;
         RingOptions sized = errors.naming("expected-members", () -> RingOptions.exclusive(expectedMembers()));
         return errors.naming("lease-time", () -> sized.withLeaseTime(properties.leaseTime()));
     }
@@ -66,7 +53,7 @@ final class GroupFactory {
     }
 
     private boolean isOnDevelopersMachine() {
-        CloudPlatform platform = CloudPlatform.getActive(environment);
+        CloudPlatform platform = CloudPlatform.getActive(context.getEnvironment());
         return node.address().isLoopback()
                 && !ExtensionHost.of(node).hasSeeds()
                 && (platform == null || platform == CloudPlatform.NONE);

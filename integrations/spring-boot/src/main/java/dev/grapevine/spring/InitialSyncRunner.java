@@ -14,18 +14,13 @@ import org.springframework.core.Ordered;
  * Delays the application's readiness until the node's initial sync completes; Spring Boot reports
  * readiness only after its runners have returned. From then on the {@link AvailabilityReporter} decides.
  */
-final class InitialSyncRunner implements ApplicationRunner, Ordered {
+record InitialSyncRunner(Grapevine node, Duration timeout) implements ApplicationRunner, Ordered {
     private static final Logger LOG = LoggerFactory.getLogger(InitialSyncRunner.class);
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
 
-    private final Grapevine node;
-    private final Duration timeout;
-
-    InitialSyncRunner(Grapevine node, Duration timeout) {
+    InitialSyncRunner {
         if (!timeout.isPositive())
             throw new InvalidPropertyException("grapevine.initial-sync-timeout", "must be positive");
-        this.node = node;
-        this.timeout = timeout;
     }
 
     @Override

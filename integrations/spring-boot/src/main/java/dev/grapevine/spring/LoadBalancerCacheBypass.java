@@ -24,7 +24,7 @@ final class LoadBalancerCacheBypass implements BeanPostProcessor, PriorityOrdere
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        return bean instanceof LoadBalancerCacheManager manager ? new Manager(manager) : bean;
+        return bean instanceof LoadBalancerCacheManager manager ? new Manager(manager, catalog) : bean;
     }
 
     @Override
@@ -32,12 +32,8 @@ final class LoadBalancerCacheBypass implements BeanPostProcessor, PriorityOrdere
         return HIGHEST_PRECEDENCE;
     }
 
-    private final class Manager implements LoadBalancerCacheManager {
-        private final LoadBalancerCacheManager delegate;
-
-        Manager(LoadBalancerCacheManager delegate) {
-            this.delegate = delegate;
-        }
+    private record Manager(LoadBalancerCacheManager delegate, Supplier<ServiceCatalog> catalog)
+            implements LoadBalancerCacheManager {
 
         @Override
         public @Nullable Cache getCache(String name) {

@@ -49,7 +49,6 @@ final class NodeFactory {
     private final ApplicationContext context;
     private final Environment environment;
     private final NodeProperties settings;
-    private final NodeIdentity identity;
     private final PropertyGroup group;
 
     NodeFactory(GrapevineProperties properties, ApplicationContext context) {
@@ -57,12 +56,12 @@ final class NodeFactory {
         this.context = context;
         this.environment = context.getEnvironment();
         this.settings = new NodeProperties(environment);
-        this.identity = new NodeIdentity(properties, environment);
         this.group = new PropertyGroup("grapevine", context);
     }
 
     Grapevine start(TestIsolation test) {
         JdkTimer.startDetached();
+        NodeIdentity identity = new NodeIdentity(properties, settings, environment);
         boolean isIsolated = TestIsolation.applies(properties, environment);
         try {
             Grapevine.Builder builder = group.naming("name", () -> Grapevine.builder(identity.name()))

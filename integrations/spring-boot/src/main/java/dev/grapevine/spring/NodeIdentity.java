@@ -19,18 +19,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 /** The default name and tags of a node, which follow from where it runs. */
-final class NodeIdentity {
+record NodeIdentity(GrapevineProperties properties, NodeProperties settings, Environment environment) {
     private static final int MAX_PREFIX_CHARS = 100; // a name has at most 128 bytes, and that of a pod up to 253
-
-    private final GrapevineProperties properties;
-    private final NodeProperties settings;
-    private final Environment environment;
-
-    NodeIdentity(GrapevineProperties properties, Environment environment) {
-        this.properties = properties;
-        this.settings = new NodeProperties(environment);
-        this.environment = environment;
-    }
 
     /** Two processes cannot bind one address at once, so a name made from it is unique, and survives a restart in place. */
     String name() {

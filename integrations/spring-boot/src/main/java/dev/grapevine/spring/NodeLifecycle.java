@@ -9,16 +9,8 @@ import org.springframework.context.SmartLifecycle;
  * Stops the node after everything that may use it. A context that closes takes it out of the cluster before beans are
  * destroyed, so that they can take part in the hand-off. One that only stops, as for a checkpoint, suspends it.
  */
-final class NodeLifecycle implements SmartLifecycle {
-    private final Grapevine node;
-    private final ConfigurableApplicationContext context;
-    private final boolean isIsolated;
-
-    NodeLifecycle(Grapevine node, ConfigurableApplicationContext context, boolean isIsolated) {
-        this.node = node;
-        this.context = context;
-        this.isIsolated = isIsolated;
-    }
+record NodeLifecycle(Grapevine node, ConfigurableApplicationContext context, boolean isIsolated)
+        implements SmartLifecycle {
 
     /** The first start comes with the bean's creation, so that other beans can use the node in theirs. */
     @Override

@@ -16,7 +16,9 @@ class NodeIdentityTest {
         MockEnvironment environment = new MockEnvironment().withProperty("spring.application.name", "orders");
         TestPropertyValues.of(properties).applyTo(environment);
         return new NodeIdentity(
-                Binder.get(environment).bindOrCreate("grapevine", GrapevineProperties.class), environment);
+                Binder.get(environment).bindOrCreate("grapevine", GrapevineProperties.class),
+                new NodeProperties(environment),
+                environment);
     }
 
     @Test
