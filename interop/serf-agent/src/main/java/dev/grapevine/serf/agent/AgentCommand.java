@@ -68,14 +68,8 @@ final class AgentCommand implements AutoCloseable {
 
     /** Reads the configuration, at startup and on reload. Prints the error and returns null if it is invalid. */
     private static @Nullable AgentConfig configuration(Invocation call, Ui ui) {
-        GoFlags flags;
-        try {
-            flags = AgentConfig.flags(call.args);
-        } catch (UserError e) {
-            if (!e.reason().isEmpty()) call.printFlagError(e.reason());
-            ui.output(call.command.usage());
-            return null;
-        }
+        GoFlags flags = AgentConfig.flags();
+        if (!call.parse(flags, ui)) return null;
         try {
             return AgentConfig.read(flags).validate(ui);
         } catch (UserError e) {
@@ -126,15 +120,12 @@ final class AgentCommand implements AutoCloseable {
     }
 
     private RpcServer rpc(SerfAgent agent) throws UserError {
+        String errorPrefix = "Error starting RPC listener: ";
+        InetSocketAddress address = HostPort.parse(config.string("rpc_addr"), errorPrefix + "listen tcp: ");
         try {
-            InetSocketAddress address = HostPort.parse(config.string("rpc_addr"), "listen tcp: ");
-            try {
-                return new RpcServer(address, agent, config.string("rpc_auth"), timer).start();
-            } catch (IOException e) {
-                throw new UserError("cannot listen on " + HostPort.format(address) + ": " + e.getMessage());
-            }
-        } catch (UserError e) {
-            throw new UserError("Error starting RPC listener: " + e.reason());
+            return new RpcServer(address, agent, config.string("rpc_auth"), timer).start();
+        } catch (IOException e) {
+            throw new UserError(errorPrefix + "cannot listen on " + HostPort.format(address) + ": " + e.getMessage());
         }
     }
 

@@ -18,8 +18,8 @@ final class AgentConfig {
 
     private final Map<String, Object> values = new LinkedHashMap<>();
 
-    /** Parses the command-line flags. */
-    static GoFlags flags(List<String> args) throws UserError {
+    /** Declares the command-line flags. */
+    static GoFlags flags() {
         GoFlags flags = new GoFlags().list("config-file", "config-dir");
         for (AgentSetting setting : AgentSetting.flags())
             switch (setting.kind()) {
@@ -28,7 +28,6 @@ final class AgentConfig {
                 case SWITCH -> flags.with(setting.flag(), false);
                 case NUMBER -> flags.with(setting.flag(), 0L);
             }
-        flags.parse(args);
         return flags;
     }
 

@@ -34,12 +34,9 @@ record AgentFactory(AgentConfig config, Ui ui, AgentLog log) {
         if (config.has("interface")) bind = onInterface(bind);
         Address advertise =
                 config.has("advertise") ? address("Invalid advertise address: ", config.string("advertise")) : null;
-        Bytes key = Bytes.EMPTY;
-        try {
-            if (config.has("encrypt_key")) key = SerfAgent.decodeKey(config.string("encrypt_key"));
-        } catch (IllegalArgumentException e) {
-            throw new UserError("Invalid encryption key: " + e.getMessage());
-        }
+        Bytes key = config.has("encrypt_key")
+                ? SerfAgent.decodeKey(config.string("encrypt_key"), "Invalid encryption key: ")
+                : Bytes.EMPTY;
         Timings timings = switch (config.string("profile")) {
             case "lan" -> Timings.LAN;
             case "wan" -> Timings.WAN;
@@ -53,15 +50,9 @@ record AgentFactory(AgentConfig config, Ui ui, AgentLog log) {
     record ValidatedSettings(Address bind, @Nullable Address advertise, Bytes key, Timings timings) {}
 
     private Address address(String errorPrefix, String text) throws UserError {
-        try {
-            String withPort = text;
-            if (text.indexOf(':') < 0 || text.startsWith("[") && text.endsWith("]"))
-                withPort = text + ":" + SerfNodeBuilder.DEFAULT_PORT;
-            String[] parts = HostPort.split(withPort);
-            return NetAddresses.address(HostPort.resolve(parts[0], parts[1]));
-        } catch (IllegalArgumentException e) {
-            throw new UserError(errorPrefix + e.getMessage());
-        }
+        boolean lacksPort = text.indexOf(':') < 0 || text.startsWith("[") && text.endsWith("]");
+        String withPort = lacksPort ? text + ":" + SerfNodeBuilder.DEFAULT_PORT : text;
+        return NetAddresses.address(HostPort.parse(withPort, errorPrefix));
     }
 
     private Address onInterface(Address bind) throws UserError {

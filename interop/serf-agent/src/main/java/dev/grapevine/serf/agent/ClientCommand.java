@@ -17,13 +17,18 @@ import java.util.TreeMap;
  * @param synopsis a one-line description
  * @param help the output of {@code -help}; if it ends with a newline, the common options are appended
  */
-record ClientCommand(String name, String synopsis, String help) {
+record ClientCommand(String name, String synopsis, Action action, String help) {
+    /** What a subcommand does. It returns the exit code. */
+    interface Action {
+        int run(Invocation call) throws UserError;
+    }
+
     private static final String COMMON = "  --json                     print JSON\n"
             + "  -rpc-addr=127.0.0.1:7373   the agent's RPC address (default: SERF_RPC_ADDR)\n"
             + "  -rpc-auth=SECRET           the agent's RPC secret (default: SERF_RPC_AUTH)";
 
     static final List<ClientCommand> ALL = List.of(
-            new ClientCommand("agent", "Run an agent, a member of a cluster", """
+            new ClientCommand("agent", "Run an agent, a member of a cluster", ClientCommand::agent, """
                 Usage: grapevine serf agent [options]
 
                   Runs a Serf agent until it is interrupted. An interrupt (SIGINT) leaves the cluster first; SIGTERM stops at
@@ -31,7 +36,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
                 Options:\
                 """),
-            new ClientCommand("event", "Send a user event to all members", """
+            new ClientCommand("event", "Send a user event to all members", ClientCommand::event, """
                 Usage: grapevine serf event [options] name [payload]
 
                   Sends a user event to every member, which runs its event handlers.
@@ -40,7 +45,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
                   -coalesce=true|false       whether receivers may keep only the latest event of this name (true)
                 """),
-            new ClientCommand("force-leave", "Declare that a failed member has left", """
+            new ClientCommand("force-leave", "Declare that a failed member has left", ClientCommand::forceLeave, """
                 Usage: grapevine serf force-leave [options] name
 
                   Marks a failed member as left, which stops the reconnect attempts. A member that is alive
@@ -50,7 +55,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
                   -prune                     also remove the member from the list
                 """),
-            new ClientCommand("info", "Print the agent's statistics", """
+            new ClientCommand("info", "Print the agent's statistics", ClientCommand::info, """
                 Usage: grapevine serf info [options]
 
                   Prints the agent's name, tags, handlers, clocks, queues and health.
@@ -59,7 +64,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
                   -format=text|json          output format (text)
                 """),
-            new ClientCommand("join", "Make the agent join a cluster", """
+            new ClientCommand("join", "Make the agent join a cluster", ClientCommand::join, """
                 Usage: grapevine serf join [options] address ...
 
                   Makes the agent join the cluster of the members at these addresses (host or host:port).
@@ -68,12 +73,12 @@ record ClientCommand(String name, String synopsis, String help) {
 
                   -replay                    also receive user events from before the join
                 """),
-            new ClientCommand("keygen", "Generate an encryption key", """
+            new ClientCommand("keygen", "Generate an encryption key", ClientCommand::keygen, """
                 Usage: grapevine serf keygen [--json]
 
                   Prints a random key of 32 bytes in base64, for 'serf agent -encrypt' and 'serf keys'.\
                 """),
-            new ClientCommand("keys", "List and rotate the cluster's encryption keys", """
+            new ClientCommand("keys", "List and rotate the cluster's encryption keys", KeysCommand::run, """
                 Usage: grapevine serf keys [options]
 
                   Changes or lists the keyring of every member. One of the first four options is needed. To rotate:
@@ -86,7 +91,7 @@ record ClientCommand(String name, String synopsis, String help) {
                   -use=KEY                   encrypt with this key, which must be installed everywhere
                   -remove=KEY                drop a key that is not in use
                 """),
-            new ClientCommand("leave", "Make the agent leave the cluster and stop", """
+            new ClientCommand("leave", "Make the agent leave the cluster and stop", ClientCommand::leave, """
                 Usage: grapevine serf leave [options]
 
                   Makes the agent leave the cluster gracefully and stop.
@@ -94,7 +99,7 @@ record ClientCommand(String name, String synopsis, String help) {
                 Options:
 
                 """),
-            new ClientCommand("members", "List the members of the cluster", """
+            new ClientCommand("members", "List the members of the cluster", MembersCommand::run, """
                 Usage: grapevine serf members [options]
 
                   Prints what the agent knows of each member: name, address, status and tags.
@@ -108,7 +113,7 @@ record ClientCommand(String name, String synopsis, String help) {
                   -tag KEY=REGEXP            only members whose tag matches; may be repeated
                   -role=REGEXP               deprecated form of -tag role=REGEXP
                 """),
-            new ClientCommand("monitor", "Follow the agent's log and events", """
+            new ClientCommand("monitor", "Follow the agent's log and events", MonitorCommand::run, """
                 Usage: grapevine serf monitor [options]
 
                   Prints the agent's latest log lines and then its log and events as they come, until interrupted.
@@ -117,7 +122,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
                   -log-level=info            minimum log level: trace, debug, info, warn, err
                 """),
-            new ClientCommand("query", "Send a query to all members", """
+            new ClientCommand("query", "Send a query to all members", QueryCommand::run, """
                 Usage: grapevine serf query [options] name [payload]
 
                   Sends a query to the members and prints their acks and responses.
@@ -131,7 +136,7 @@ record ClientCommand(String name, String synopsis, String help) {
                   -no-ack                    do not request acks
                   -relay-factor=N            also relay responses through N other members, 0 to 255
                 """),
-            new ClientCommand("reachability", "Test whether all live members answer", """
+            new ClientCommand("reachability", "Test whether all live members answer", ReachabilityCommand::run, """
                 Usage: grapevine serf reachability [options]
 
                   Sends every member a query to acknowledge, and compares the acks with the list of alive members.
@@ -140,7 +145,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
                   -verbose                   print each acknowledgement and the times
                 """),
-            new ClientCommand("rtt", "Estimate the round trip between two members", """
+            new ClientCommand("rtt", "Estimate the round trip between two members", RttCommand::run, """
                 Usage: grapevine serf rtt [options] node1 [node2]
 
                   Prints the round trip that the members' network coordinates predict, without any traffic. The
@@ -149,7 +154,7 @@ record ClientCommand(String name, String synopsis, String help) {
                 Options:
 
                 """),
-            new ClientCommand("tags", "Change the agent's tags", """
+            new ClientCommand("tags", "Change the agent's tags", ClientCommand::tags, """
                 Usage: grapevine serf tags [options]
 
                   Sets and deletes tags of a running agent; both may be repeated.
@@ -159,7 +164,8 @@ record ClientCommand(String name, String synopsis, String help) {
                   -set KEY=VALUE             set a tag
                   -delete KEY                delete a tag
                 """),
-            new ClientCommand("version", "Print the version", "Usage: grapevine serf version [--json]"));
+            new ClientCommand(
+                    "version", "Print the version", ClientCommand::version, "Usage: grapevine serf version [--json]"));
 
     /** Returns the output of {@code -help}, without a trailing newline. */
     String usage() {
@@ -170,26 +176,14 @@ record ClientCommand(String name, String synopsis, String help) {
     /** Runs the command and returns the exit code: 0, or 1 after any error, as in Serf. */
     int run(Invocation call) {
         try {
-            return switch (name) {
-                case "agent" -> AgentCommand.run(call, Signals::on);
-                case "event" -> event(call);
-                case "force-leave" -> forceLeave(call);
-                case "info" -> info(call);
-                case "join" -> join(call);
-                case "keygen" -> keygen(call);
-                case "keys" -> KeysCommand.run(call);
-                case "leave" -> leave(call);
-                case "members" -> MembersCommand.run(call);
-                case "monitor" -> MonitorCommand.run(call);
-                case "query" -> QueryCommand.run(call);
-                case "reachability" -> ReachabilityCommand.run(call);
-                case "rtt" -> RttCommand.run(call);
-                case "tags" -> tags(call);
-                default -> version(call);
-            };
+            return action.run(call);
         } catch (UserError e) {
             return call.fail("Error: " + e.reason());
         }
+    }
+
+    private static int agent(Invocation call) {
+        return AgentCommand.run(call, Signals::on);
     }
 
     private static int event(Invocation call) {

@@ -1,11 +1,11 @@
 package dev.grapevine.serf.agent;
 
 import java.util.HexFormat;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,25 +16,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Takes null, {@link String}, {@link Number}, {@link Boolean}, {@link List} and {@link Map} of these.
  */
 final class GoJson {
-    private final StringBuilder out = new StringBuilder();
-    private final boolean indented;
-
-    private GoJson(boolean indented) {
-        this.indented = indented;
-    }
+    private GoJson() {}
 
     /** Returns indented JSON. A {@link Map} keeps its order, so use a {@link TreeMap} where Go would sort. */
     static String of(@Nullable Object value) {
-        GoJson json = new GoJson(true);
-        json.value(value, 0);
-        return json.out.toString();
+        return write(value, "\n");
     }
 
     /** Returns JSON on a single line, for streaming output. */
     static String line(@Nullable Object value) {
-        GoJson json = new GoJson(false);
-        json.value(value, 0);
-        return json.out.toString();
+        return write(value, "");
     }
 
     /** Returns an object with these fields in this order: {@code name, value, name, value …}. */
@@ -44,49 +35,28 @@ final class GoJson {
         return fields;
     }
 
-    private void value(@Nullable Object value, int depth) {
-        switch (value) {
-            case null -> out.append("null");
-            case String text -> text(text);
-            case Number number -> out.append(number);
-            case Boolean bool -> out.append(bool);
-            case List<?> list -> list(list, depth);
-            case Map<?, ?> map -> map(map, depth);
+    /** @param lineBreak a newline and the indentation of this value; empty for a single line */
+    private static String write(@Nullable Object value, String lineBreak) {
+        String inner = lineBreak.isEmpty() ? "" : lineBreak + "  ";
+        String colon = lineBreak.isEmpty() ? ":" : ": ";
+        return switch (value) {
+            case null -> "null";
+            case String text ->
+                GoFlags.quoted(
+                        text, "<>&\u2028\u2029", c -> "\\u" + HexFormat.of().toHexDigits((char) c));
+            case Number number -> number.toString();
+            case Boolean bool -> bool.toString();
+            case List<?> list when list.isEmpty() -> "[]";
+            case List<?> list ->
+                list.stream()
+                        .map(element -> write(element, inner))
+                        .collect(Collectors.joining("," + inner, "[" + inner, lineBreak + "]"));
+            case Map<?, ?> map when map.isEmpty() -> "{}";
+            case Map<?, ?> map ->
+                map.entrySet().stream()
+                        .map(entry -> write((String) entry.getKey(), inner) + colon + write(entry.getValue(), inner))
+                        .collect(Collectors.joining("," + inner, "{" + inner, lineBreak + "}"));
             default -> throw new IllegalArgumentException("unsupported JSON type: " + value.getClass());
-        }
-    }
-
-    private void list(List<?> list, int depth) {
-        out.append('[');
-        for (Iterator<?> iterator = list.iterator(); iterator.hasNext(); ) {
-            line(depth + 1);
-            value(iterator.next(), depth + 1);
-            if (iterator.hasNext()) out.append(',');
-            else line(depth);
-        }
-        out.append(']');
-    }
-
-    private void map(Map<?, ?> map, int depth) {
-        out.append('{');
-        for (Iterator<? extends Map.Entry<?, ?>> iterator = map.entrySet().iterator(); iterator.hasNext(); ) {
-            Map.Entry<?, ?> entry = iterator.next();
-            line(depth + 1);
-            text((String) entry.getKey());
-            out.append(indented ? ": " : ":");
-            value(entry.getValue(), depth + 1);
-            if (iterator.hasNext()) out.append(',');
-            else line(depth);
-        }
-        out.append('}');
-    }
-
-    private void line(int depth) {
-        if (indented) out.append('\n').append("  ".repeat(depth));
-    }
-
-    private void text(String text) {
-        out.append(GoFlags.quoted(
-                text, "<>&\u2028\u2029", c -> "\\u" + HexFormat.of().toHexDigits((char) c)));
+        };
     }
 }

@@ -53,7 +53,7 @@ final class HostPort {
      *
      * @throws IllegalArgumentException if the host is unknown or the port is invalid
      */
-    static InetSocketAddress resolve(String host, String port) {
+    private static InetSocketAddress resolve(String host, String port) {
         int number;
         try {
             number = port.isEmpty() ? 0 : Integer.parseInt(port);

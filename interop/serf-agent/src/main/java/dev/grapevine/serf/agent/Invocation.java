@@ -19,7 +19,7 @@ final class Invocation {
     private static final String DEFAULT_ADDRESS = "127.0.0.1:7373";
 
     final ClientCommand command;
-    final List<String> args;
+    private final List<String> args;
     final GoFlags flags = new GoFlags();
     private final PrintWriter out;
     private final PrintWriter err;
@@ -57,20 +57,20 @@ final class Invocation {
 
     /** Parses the flags that the command has declared. Prints the usage and returns false if they are invalid. */
     boolean parse() {
-        try {
-            flags.parse(args);
-            return true;
-        } catch (UserError e) {
-            if (!e.reason().isEmpty()) printFlagError(e.reason());
-            ui.output(command.usage());
-            return false;
-        }
+        return parse(flags, ui);
     }
 
-    /** Prints a flag error to standard error. */
-    void printFlagError(String message) {
-        err.println(message);
-        err.flush();
+    /** Like {@link #parse()}, for the agent, which has flags and a style of its own. */
+    boolean parse(GoFlags declared, Ui style) {
+        try {
+            declared.parse(args);
+            return true;
+        } catch (UserError e) {
+            if (!e.reason().isEmpty()) err.println(e.reason());
+            err.flush();
+            style.output(command.usage());
+            return false;
+        }
     }
 
     boolean json() {

@@ -235,12 +235,7 @@ final class RpcSession {
     private void keys(String operation, String key, Function<Bytes, SerfCommand> command, Response response)
             throws UserError {
         agent.log().info("agent: Initiating " + operation);
-        Bytes decoded;
-        try {
-            decoded = SerfAgent.decodeKey(key);
-        } catch (IllegalArgumentException e) {
-            throw new UserError(String.valueOf(e.getMessage()));
-        }
+        Bytes decoded = SerfAgent.decodeKey(key, "");
         SerfCommand.KeyResult result =
                 SerfAgent.await(agent.node().command(command.apply(decoded), SerfCommand.KeyResult.class));
         Map<String, Long> counts = null;

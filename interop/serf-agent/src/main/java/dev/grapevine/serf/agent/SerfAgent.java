@@ -241,15 +241,15 @@ final class SerfAgent implements AutoCloseable {
     /**
      * Decodes an encryption key.
      *
-     * @throws IllegalArgumentException unless it is padded base64, as Serf requires
+     * @throws UserError unless it is padded base64, as Serf requires
      */
-    static Bytes decodeKey(String base64) {
+    static Bytes decodeKey(String base64, String errorPrefix) throws UserError {
         if (base64.length() % 4 != 0)
-            throw new IllegalArgumentException("invalid base64: length is not a multiple of 4");
+            throw new UserError(errorPrefix + "invalid base64: length is not a multiple of 4");
         try {
             return Bytes.of(Base64.getDecoder().decode(base64));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("invalid base64: " + e.getMessage(), e);
+            throw new UserError(errorPrefix + "invalid base64: " + e.getMessage());
         }
     }
 

@@ -4,14 +4,11 @@ package dev.grapevine.serf.agent;
 class UserError extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final String reason;
-
     UserError(String reason) {
         super(reason, null, false, false);
-        this.reason = reason;
     }
 
     final String reason() {
-        return reason;
+        return String.valueOf(getMessage());
     }
 }

@@ -104,6 +104,8 @@ class ConfigFilesTest {
     }
 
     private static AgentConfig read(List<String> args) throws UserError {
-        return AgentConfig.read(AgentConfig.flags(args));
+        GoFlags flags = AgentConfig.flags();
+        flags.parse(args);
+        return AgentConfig.read(flags);
     }
 }

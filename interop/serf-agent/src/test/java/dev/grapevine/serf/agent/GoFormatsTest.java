@@ -132,7 +132,7 @@ class GoFormatsTest {
     @ParameterizedTest
     @CsvSource({"abc", "a!==", "AAEC?w==", "AAECAwQ"})
     void rejectsInvalidBase64(String text) {
-        assertThatThrownBy(() -> SerfAgent.decodeKey(text)).hasMessageStartingWith("invalid base64");
+        assertThatThrownBy(() -> SerfAgent.decodeKey(text, "")).hasMessageStartingWith("invalid base64");
     }
 
     @ParameterizedTest
