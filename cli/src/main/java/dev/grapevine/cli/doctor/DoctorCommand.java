@@ -86,9 +86,7 @@ public final class DoctorCommand extends ReportingCommand {
         return output.validated(() -> {
             if (loaded.size() > EncryptionKeys.MAX_KEYS)
                 throw new IllegalArgumentException("a keyring holds at most " + EncryptionKeys.MAX_KEYS + " keys");
-            EncryptionKeys keyring = EncryptionKeys.of(loaded.getFirst());
-            for (byte[] key : loaded) keyring = keyring.install(key);
-            return keyring;
+            return EncryptionKeys.ofAll(loaded);
         });
     }
 

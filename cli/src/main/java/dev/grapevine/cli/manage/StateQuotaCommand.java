@@ -18,7 +18,7 @@ final class StateQuotaCommand extends WriteCommand {
     @Parameters(
             index = "1",
             paramLabel = "SIZE",
-            converter = Numbers.LongSizeConverter.class,
+            converter = Numbers.SizeConverter.class,
             description = "Such as 500KB, 64MiB or 2GiB.")
     private long bytes;
 

@@ -98,7 +98,7 @@ public final class Numbers {
     }
 
     /** Parses a size in bytes: {@code 128B}, {@code 10KB} or {@code 1MiB}. */
-    public static final class LongSizeConverter implements ITypeConverter<Long> {
+    public static final class SizeConverter implements ITypeConverter<Long> {
         private static final Map<String, Long> UNITS = Map.of(
                 "",
                 1L,
@@ -127,19 +127,12 @@ public final class Numbers {
         }
     }
 
-    /** Like {@link LongSizeConverter}, for sizes below 2 GiB. */
-    public static final class SizeConverter implements ITypeConverter<Integer> {
-        @Override
-        public Integer convert(String text) {
-            return (int) Math.min(Integer.MAX_VALUE, new LongSizeConverter().convert(text));
-        }
-    }
-
     /** Parses a rate in bytes per second: {@code 2KB/s}. */
     public static final class RateConverter implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
-            return new SizeConverter().convert(text.replaceFirst("/s$", ""));
+            long bytes = new SizeConverter().convert(text.replaceFirst("/s$", ""));
+            return (int) Math.min(Integer.MAX_VALUE, bytes);
         }
     }
 

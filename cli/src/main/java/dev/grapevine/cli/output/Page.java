@@ -219,10 +219,6 @@ public final class Page {
         return this;
     }
 
-    public Page bars(String heading, String note, String xName, double[] x, String unit, double[] heights) {
-        return chart("bars", heading, note, xName, x, unit, List.of(new Line(unit, heights, false)));
-    }
-
     /**
      * Adds a histogram of at most {@code bins} bars, starting at {@code from} or the smallest value if that is lower.
      * Adds nothing if there are no values.
@@ -244,7 +240,7 @@ public final class Page {
         double[] heights = new double[count];
         for (int i = 0; i < count; i++) x[i] = min + width * (integral && width == 1 ? i : i + 0.5);
         for (double value : values) heights[Math.min(count - 1, (int) ((value - min) / width))]++;
-        return bars(heading, note, xName, x, "count", heights);
+        return chart("bars", heading, note, xName, x, "count", List.of(new Line("count", heights, false)));
     }
 
     /**

@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Replays one node, counting and optionally listing its inputs, effects and events. */
@@ -74,11 +75,7 @@ final class NodeReplayer {
             list(atNanos, recording.inputIndex(), "<- " + Replay.describe(next.input()) + "; " + effects);
             for (MembershipEvent event : recording.membershipEvents()) {
                 view.add(event);
-                eventCounts.merge(EventNames.name(event), 1L, Long::sum);
-                list(atNanos, recording.inputIndex(), " * " + EventNames.describe(event));
-                if (breakAt != null && breakpoint == null && EventNames.matches(breakAt, event))
-                    breakpoint =
-                            breakpoint(event, recording.inputIndex(), atNanos, view.why(EventNames.subject(event)));
+                onEvent(event, recording.inputIndex(), atNanos, view::why);
             }
         }
         return result((System.nanoTime() - startNanos) / 1e6, atNanos, view.members());
@@ -91,22 +88,20 @@ final class NodeReplayer {
         list("<- " + Replay.describe(input));
         for (Effect effect : replay.effects()) {
             effectCounts.merge(effect.getClass().getSimpleName(), 1L, Long::sum);
-            if (effect instanceof Effect.Publish(Event event)) {
-                eventCounts.merge(EventNames.name(event), 1L, Long::sum);
-                list(" * " + EventNames.describe(event));
-                if (breakAt != null && breakpoint == null && EventNames.matches(breakAt, event))
-                    breakpoint =
-                            breakpoint(event, replay.inputs() - 1, replay.nowNanos(), why(EventNames.subject(event)));
-            } else list("-> " + Replay.describe(effect));
+            if (effect instanceof Effect.Publish(Event event))
+                onEvent(event, replay.inputs() - 1, replay.nowNanos(), machine.membership()::why);
+            else list("-> " + Replay.describe(effect));
         }
     }
 
-    private List<Evidence> why(@Nullable String subject) {
-        return subject == null ? List.of() : machine.membership().why(subject);
-    }
-
-    private static ReplayResult.Breakpoint breakpoint(Event event, long input, long atNanos, List<Evidence> why) {
-        return new ReplayResult.Breakpoint(
+    /** Counts and lists an event, and sets the breakpoint if it is the first that matches. */
+    private void onEvent(Event event, long input, long atNanos, Function<String, List<Evidence>> evidenceOn) {
+        eventCounts.merge(EventNames.name(event), 1L, Long::sum);
+        list(atNanos, input, " * " + EventNames.describe(event));
+        if (breakAt == null || breakpoint != null || !EventNames.matches(breakAt, event)) return;
+        String subject = EventNames.subject(event);
+        List<Evidence> why = subject == null ? List.of() : evidenceOn.apply(subject);
+        breakpoint = new ReplayResult.Breakpoint(
                 input,
                 seconds(atNanos),
                 EventNames.name(event),

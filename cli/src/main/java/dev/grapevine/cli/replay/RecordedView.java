@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** A node's membership view rebuilt from its recorded events, for recordings that cannot be replayed. */
 final class RecordedView {
@@ -25,8 +24,8 @@ final class RecordedView {
     }
 
     /** Returns all evidence about a member, oldest first. */
-    List<Evidence> why(@Nullable String member) {
-        return member == null ? List.of() : evidenceByMember.getOrDefault(member, List.of());
+    List<Evidence> why(String member) {
+        return evidenceByMember.getOrDefault(member, List.of());
     }
 
     /** Returns the last known state of each member that has a recorded change. */

@@ -160,13 +160,14 @@ public final class AdviseCommand extends ReportingCommand {
             page.outcome(
                     false,
                     "No profile fits the budget of " + Numbers.count(budget, "byte") + " per second. The cheapest is "
-                            + profile(cheapest) + ", with " + SweepPage.formatMean(cheapest, 1) + " " + atSize + ".");
+                            + profile(cheapest) + ", with " + SweepPage.formatMean(cheapest.stats(1)) + " " + atSize
+                            + ".");
         } else if (best != null)
             page.outcome(
                     true,
                     "Use the profile " + profile(best) + (best.isDefault() ? ", the default" : "")
-                            + ": " + atSize + ", all detect a crash within about " + SweepPage.formatMean(best, 0)
-                            + " s, and each sends " + SweepPage.formatMean(best, 1) + " bytes per second.");
+                            + ": " + atSize + ", all detect a crash within about " + SweepPage.formatMean(best.stats(0))
+                            + " s, and each sends " + SweepPage.formatMean(best.stats(1)) + " bytes per second.");
         page.table(
                 "Profiles at " + size,
                 List.of("", "detection time (s)", "bytes/s per node", "false positives"),

@@ -20,9 +20,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code grapevine sim pod-life}: runs {@link PodLife} with one seed or many. */
 @Command(
@@ -60,9 +58,6 @@ public final class PodLifeCommand implements Callable<Integer> {
 
     @Mixin
     private Output.Seeded output = new Output.Seeded();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     /** The {@code --json} document. */
     record Result(boolean passed, List<Report> runs) {}
@@ -109,8 +104,7 @@ public final class PodLifeCommand implements Callable<Integer> {
         AtomicInteger last = new AtomicInteger();
         Report report = life.run(day -> onDays.accept(day - last.getAndSet(day)));
         onDays.accept(days - last.get());
-        if (seeds > 1 && !report.passed())
-            spec.commandLine().getErr().println(report.outcome()); // many seeds take long
+        if (seeds > 1 && !report.passed()) output.printError(report.outcome()); // many seeds take long
 
         return report;
     }

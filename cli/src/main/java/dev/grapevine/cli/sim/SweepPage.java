@@ -83,13 +83,7 @@ final class SweepPage {
         return LABELS.getOrDefault(metric, Page.label(metric).replace('.', ' '));
     }
 
-    /** Formats the mean of the metric at this index. */
-    static String formatMean(Point point, int metric) {
-        return formatMean(
-                point.values().values().stream().skip(metric).findFirst().orElse(null));
-    }
-
-    private static String formatMean(Point.@Nullable Stats stats) {
+    static String formatMean(Point.@Nullable Stats stats) {
         if (stats == null || !Double.isFinite(stats.mean())) return "never";
         return Numbers.format(stats.mean() >= 100 ? Math.rint(stats.mean()) : Math.rint(stats.mean() * 100) / 100);
     }

@@ -31,7 +31,11 @@ public record Point(Map<String, String> settings, Map<String, Stats> values, int
 
     /** Returns the mean of the metric at this index: 0 is speed, 1 is cost, and the rest count errors. */
     public double mean(int metric) {
-        return values.values().stream().skip(metric).findFirst().orElseThrow().mean();
+        return stats(metric).mean();
+    }
+
+    public Stats stats(int metric) {
+        return values.values().stream().skip(metric).findFirst().orElseThrow();
     }
 
     /** Returns the settings that describe the environment, such as cluster size and packet loss. */
