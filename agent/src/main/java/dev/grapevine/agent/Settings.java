@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -105,9 +106,9 @@ public final class Settings {
                     .withFallback(fromFile)
                     .withFallback(defaults)
                     .resolve();
-            for (Map.Entry<String, ConfigValue> entry : own.entrySet())
-                checkType(merged, entry.getKey(), entry.getValue().valueType());
             Settings settings = new Settings(merged, unknownVariables(known, environment));
+            for (Map.Entry<String, ConfigValue> entry : own.entrySet())
+                settings.checkType(entry.getKey(), entry.getValue().valueType());
             settings.validate(); // before a start joins, or a reload changes anything
             return settings;
         } catch (ConfigException e) {
@@ -115,19 +116,15 @@ public final class Settings {
         }
     }
 
-    /**
-     * Checks that a value has the same type as its default.
-     *
-     * @throws ConfigException if it does not
-     */
-    private static void checkType(Config merged, String name, ConfigValueType type) {
+    /** Checks that a value has the same type as its default. */
+    private void checkType(String name, ConfigValueType type) {
         switch (type) {
-            case BOOLEAN -> merged.getBoolean(name);
-            case LIST -> merged.getList(name);
+            case BOOLEAN -> getBoolean(name);
+            case LIST -> config.getList(name);
             case NUMBER -> {
-                if (merged.getLong(name) < 0) throw new IllegalArgumentException(name + " must not be negative");
+                if (getLong(name) < 0) throw new IllegalArgumentException(name + " must not be negative");
             }
-            case STRING -> merged.getString(name);
+            case STRING -> getString(name);
             case OBJECT, NULL -> {}
         }
     }
@@ -195,19 +192,27 @@ public final class Settings {
     }
 
     boolean getBoolean(String name) {
-        return config.getBoolean(name);
+        return read(name, "true or false", config::getBoolean);
     }
 
     long getLong(String name) {
-        return config.getLong(name);
+        return read(name, "an integer", path -> Long.valueOf(getString(path)));
     }
 
     long getBytes(String name) {
-        return config.getBytes(name);
+        return read(name, "a size such as 1400 or 256MiB", config::getBytes);
     }
 
     double getDouble(String name) {
-        return config.getDouble(name);
+        return read(name, "a number", config::getDouble);
+    }
+
+    private <T> T read(String name, String expected, Function<String, T> parser) {
+        try {
+            return parser.apply(name);
+        } catch (ConfigException | NumberFormatException e) {
+            throw new IllegalArgumentException(name + " = " + config.getAnyRef(name) + " is not " + expected, e);
+        }
     }
 
     boolean isEmpty(String name) {

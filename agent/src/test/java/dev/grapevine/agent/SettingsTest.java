@@ -68,6 +68,8 @@ class SettingsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             GRAPEVINE_FANOUT             | 33       | fanout must be from 1 to 32: 33
+            GRAPEVINE_FANOUT             | 2.7      | fanout = 2.7 is not an integer
+            GRAPEVINE_DISABLE_INSPECTION | maybe    | disable-inspection = maybe is not true or false
             GRAPEVINE_GOSSIP_MODE        | shout    | gossip-mode = shout is not one of push, pull, push-pull
             GRAPEVINE_PROBE_INTERVAL     | 0s       | probe-interval must be positive and at most ten years: 0s
             GRAPEVINE_TOPIC_BUFFER_BYTES | 1MiB     | topic-buffer-bytes must be at least 2 MiB: 1048576

@@ -44,7 +44,7 @@ final class SettingsPage {
 
                         | where | example |
                         |---|---|
-                        | Java | `Grapevine.builder(name).gossipMode(GossipMode.PUSH).fanout(3)` |
+                        | Java | `Grapevine.builder(name).gossipMode(GossipMode.PUSH).fanout(3)`, with `GossipMode` from `dev.grapevine.core` |
                         | Spring Boot | `grapevine.gossip-mode=push` and `grapevine.fanout=3` |
                         | the agent | `--gossip-mode push --fanout 3`, the variable `GRAPEVINE_FANOUT=3`, or `fanout = 3` in its file |
 

@@ -81,12 +81,15 @@ final class ServiceStore implements NodeHealth.Check, AutoCloseable {
     ServiceStore(Path dataDirectory) throws IOException {
         directory = dataDirectory.resolve("services").toAbsolutePath();
         Map<StoreKey, byte[]> recovered = new LinkedHashMap<>();
+        Path marker = dataDirectory.resolve("has-services"); // outlasts the loss of that whole directory
+        boolean wasLost = Files.exists(marker) && !Files.exists(directory);
         log = WriteAheadLog.open(directory, Duration.ZERO, recovered);
         Path damagedCopy = WriteAheadLog.damagedCopy(directory);
         try {
             for (byte[] record : recovered.values())
                 for (Entry entry : Json.read(record, Entry[].class)) apply(entry, new LinkedHashSet<>());
-            if (log.wasMissing() && !Files.exists(damagedCopy)) Files.createFile(damagedCopy);
+            if ((wasLost || log.wasMissing()) && !Files.exists(damagedCopy)) Files.createFile(damagedCopy);
+            if (!Files.exists(marker)) Files.createFile(marker);
         } catch (IOException | IllegalArgumentException e) {
             log.close();
             throw new IOException(directory + " cannot be used: " + e.getMessage(), e);

@@ -24,6 +24,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ServiceStoreTest {
     @TempDir
@@ -193,10 +195,11 @@ class ServiceStoreTest {
         }
     }
 
-    @Test
-    void aLogThatVanishedBetweenTwoRunsIsReported() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"services/entries/log", "services/entries", "services"})
+    void aLogThatVanishedBetweenTwoRunsIsReported(String path) throws IOException {
         write(service("a", 1));
-        Files.delete(file());
+        Files.move(directory.resolve(path), directory.resolve("lost"));
         try (ServiceStore store = new ServiceStore(directory)) {
             assertThat(health(store)).containsExactly(Kind.SERVICE_NOT_REGISTERED);
         }
