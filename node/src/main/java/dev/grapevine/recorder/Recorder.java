@@ -35,21 +35,17 @@ public final class Recorder implements AutoCloseable {
 
     /** A buffer of whole records. */
     private static final class Block {
-        ByteBuffer bytes;
+        ByteBuffer bytes = ByteBuffer.allocate(BLOCK_BYTES);
         long firstInput; // index of its first input
         long inputs; // number of inputs in it
         long missing; // inputs dropped before it; if any, it starts with a gap record
         long startNanos;
-
-        Block() {
-            bytes = ByteBuffer.allocate(BLOCK_BYTES);
-        }
     }
 
     private final SegmentFiles segments;
     private final String name;
     private final Consumer<Runnable> writer; // runs the task that empties the queue
-    private final EntryEncoder encoder; // used by the machine's thread
+    private final EntryEncoder encoder = new EntryEncoder(); // used by the machine's thread
     private final EntryEncoder markerEncoder = new EntryEncoder(); // guarded by lock, like everything below
     private final Object lock = new Object();
     private final ArrayDeque<Block> full = new ArrayDeque<>();
@@ -67,7 +63,6 @@ public final class Recorder implements AutoCloseable {
         this.segments = segments;
         this.name = name;
         this.writer = writer;
-        this.encoder = new EntryEncoder();
     }
 
     /**
@@ -130,33 +125,25 @@ public final class Recorder implements AutoCloseable {
 
     /** Wraps a machine to record it. Use one recorder per machine. */
     public Machine wrap(Machine machine) {
-        return new Recorded(machine);
-    }
-
-    private final class Recorded implements Machine {
-        private final Machine machine;
-
-        Recorded(Machine machine) {
-            this.machine = machine;
-        }
-
-        @Override
-        public void handle(Input input, long nowNanos, Effects effects) {
-            RuntimeException thrown = null;
-            encoder.input(input, nowNanos);
-            try {
-                machine.handle(input, nowNanos, effects);
-            } catch (RuntimeException e) {
-                thrown = e;
+        return new Machine() {
+            @Override
+            public void handle(Input input, long nowNanos, Effects effects) {
+                RuntimeException thrown = null;
+                encoder.input(input, nowNanos);
+                try {
+                    machine.handle(input, nowNanos, effects);
+                } catch (RuntimeException e) {
+                    thrown = e;
+                }
+                append(encoder.result(effects, machine.nextDeadlineNanos(), thrown), nowNanos);
+                if (thrown != null) throw thrown;
             }
-            append(encoder.result(effects, machine.nextDeadlineNanos(), thrown), nowNanos);
-            if (thrown != null) throw thrown;
-        }
 
-        @Override
-        public long nextDeadlineNanos() {
-            return machine.nextDeadlineNanos();
-        }
+            @Override
+            public long nextDeadlineNanos() {
+                return machine.nextDeadlineNanos();
+            }
+        };
     }
 
     private void append(ByteBuffer record, long nowNanos) {

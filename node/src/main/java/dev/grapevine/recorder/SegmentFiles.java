@@ -2,6 +2,7 @@ package dev.grapevine.recorder;
 
 import dev.grapevine.recording.EntryEncoder;
 import dev.grapevine.recording.RecordingEntry;
+import dev.grapevine.store.PrivateFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,8 +11,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,12 +52,13 @@ final class SegmentFiles {
      */
     static SegmentFiles open(RecorderSettings settings, RecordingEntry.Header first) throws IOException {
         String name = fileName(first.name());
-        Files.createDirectories(settings.directory(), ownerOnly(settings.directory(), "rwx------"));
+        // Recordings contain application data, so only the owner may read them.
+        Files.createDirectories(settings.directory(), PrivateFile.permissions(settings.directory(), "rwx------"));
         deleteOldRecordings(settings, name);
         for (int attempt = 0; ; attempt++) {
             Path folder = settings.directory().resolve(name + "-" + (first.startEpochMillis() + attempt));
             try {
-                Files.createDirectory(folder, ownerOnly(settings.directory(), "rwx------"));
+                Files.createDirectory(folder, PrivateFile.permissions(settings.directory(), "rwx------"));
             } catch (FileAlreadyExistsException e) {
                 if (attempt < 1_000) continue;
                 throw e;
@@ -103,7 +103,7 @@ final class SegmentFiles {
         channel = FileChannel.open(
                 file,
                 java.util.Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
-                ownerOnly(folder, "rw-------"));
+                PrivateFile.permissions(folder, "rw-------"));
         sizeBytes = 0;
         append(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).flip());
         append(encoder.header(new RecordingEntry.Header(
@@ -123,15 +123,6 @@ final class SegmentFiles {
         if (to == null) throw new IOException(folder + " is closed");
         sizeBytes += bytes.remaining();
         while (bytes.hasRemaining()) to.write(bytes);
-    }
-
-    // Recordings contain application data, so only the owner may read them.
-    private static FileAttribute<?>[] ownerOnly(Path near, String permissions) {
-        return near.getFileSystem().supportedFileAttributeViews().contains("posix")
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
-                }
-                : new FileAttribute<?>[0];
     }
 
     private static void deleteOldRecordings(RecorderSettings settings, String name) throws IOException {

@@ -1,10 +1,12 @@
 package dev.grapevine.store;
 
+import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,18 +18,13 @@ final class LogReader {
     private final ReadableByteChannel file;
     private ByteBuffer window = ByteBuffer.allocate(1 << 16).flip(); // positioned at the next byte
     private long offset; // file offset of that byte
-    private final List<Change> batch = new ArrayList<>();
-    private final List<Change> unconfirmed =
+    private final List<StorageRecord> batch = new ArrayList<>();
+    private final List<StorageRecord> unconfirmed =
             new ArrayList<>(); // found after unreadable bytes; valid only if those turn out to be corruption
     private long validEnd; // see Extent
     private long snapshotEnd;
     private long corruptBytes;
     private long unreadableBytes; // unreadable bytes not known to have been fsynced
-
-    /** Receives the file's changes in order; a null value is a delete. */
-    interface Sink {
-        void change(byte[] key, byte @Nullable [] value);
-    }
 
     /**
      * What recovery found in a file.
@@ -38,8 +35,6 @@ final class LogReader {
      * @param corruptBytes corrupt bytes before it
      */
     record Extent(long validBytes, long snapshotBytes, long tornBytes, long corruptBytes) {}
-
-    private record Change(byte[] key, byte @Nullable [] value) {}
 
     private LogReader(ReadableByteChannel file) {
         this.file = file;
@@ -77,7 +72,8 @@ final class LogReader {
                     "the data directory has the format of another version of Grapevine and was left unchanged, so run that version or use an empty directory");
     }
 
-    static Extent read(ReadableByteChannel file, long id, Sink sink) throws IOException {
+    /** Applies the file's changes to {@code state}, in order. */
+    static Extent read(ReadableByteChannel file, long id, Map<StoreKey, byte[]> state) throws IOException {
         LogReader in = new LogReader(file);
         if (!in.has(RecordCodec.FILE_HEADER_BYTES)) return new Extent(0, 0, in.window.remaining(), 0);
         int header = in.window.position();
@@ -86,17 +82,17 @@ final class LogReader {
         in.skip(RecordCodec.FILE_HEADER_BYTES);
         in.validEnd = in.offset;
         RecordCodec records = new RecordCodec(id);
-        while (in.has(1)) in.next(records, sink);
+        while (in.has(1)) in.next(records, state);
         if (in.snapshotEnd > 0)
             return new Extent(in.validEnd, in.snapshotEnd, in.offset - in.validEnd, in.corruptBytes);
         // A file is renamed into place only after its snapshot is complete, so a missing end marker means corruption.
-        deliver(in.unconfirmed, sink);
-        deliver(in.batch, sink);
+        apply(in.unconfirmed, state);
+        apply(in.batch, state);
         return new Extent(in.validEnd, in.snapshotEnd, 0, Math.max(1, in.corruptBytes + in.offset - in.validEnd));
     }
 
     /** Reads a record, or skips unreadable bytes. */
-    private void next(RecordCodec records, Sink sink) throws IOException {
+    private void next(RecordCodec records, Map<StoreKey, byte[]> state) throws IOException {
         int size = record(records);
         if (size == 0) {
             if (unreadableBytes == 0) unconfirmed.addAll(batch); // the rest of this batch is missing
@@ -108,11 +104,11 @@ final class LogReader {
         }
         byte kind = window.get(window.position() + RecordCodec.HEADER_BYTES);
         if ((kind & RecordCodec.SYNCED) != 0 && unreadableBytes > 0) {
-            deliver(unconfirmed, sink);
+            apply(unconfirmed, state);
             corruptBytes += unreadableBytes;
             unreadableBytes = 0;
         }
-        Change change = change(size);
+        StorageRecord change = change(size);
         if ((kind & 15) != RecordCodec.END) batch.add(change);
         else if (snapshotEnd == 0) snapshotEnd = offset; // later markers indicate a clean shutdown
         if ((kind & RecordCodec.MORE) != 0) return;
@@ -121,12 +117,16 @@ final class LogReader {
             batch.clear();
             return;
         }
-        deliver(batch, sink);
+        apply(batch, state);
         validEnd = offset;
     }
 
-    private static void deliver(List<Change> changes, Sink sink) {
-        changes.forEach(change -> sink.change(change.key, change.value));
+    private static void apply(List<StorageRecord> changes, Map<StoreKey, byte[]> state) {
+        for (StorageRecord change : changes) {
+            byte[] value = change.value();
+            if (value == null) state.remove(new StoreKey(change.key()));
+            else state.put(new StoreKey(change.key()), value);
+        }
         changes.clear();
     }
 
@@ -143,7 +143,7 @@ final class LogReader {
         return (window.getShort(body + 1) & 0xFFFF) <= length - RecordCodec.MIN_BODY_BYTES ? size : 0;
     }
 
-    private Change change(int size) {
+    private StorageRecord change(int size) {
         int from = window.position() + RecordCodec.HEADER_BYTES;
         byte[] key = new byte[window.getShort(from + 1) & 0xFFFF];
         window.get(from + 3, key);
@@ -153,7 +153,7 @@ final class LogReader {
             window.get(from + 3 + key.length, value);
         }
         skip(size);
-        return new Change(key, value);
+        return new StorageRecord(key, value);
     }
 
     /** Returns whether the next eight bytes are zero. */

@@ -88,10 +88,7 @@ final class MapLog implements AutoCloseable {
     private LogReader.Extent read(@Nullable Long id, Map<StoreKey, byte[]> state) throws IOException {
         try (ReadableByteChannel file = disk.read(LOG)) {
             if (file == null) throw new IOException(LOG + " is gone");
-            return LogReader.read(file, id == null ? 0 : id, (key, value) -> {
-                if (value == null) state.remove(new StoreKey(key));
-                else state.put(new StoreKey(key), value);
-            });
+            return LogReader.read(file, id == null ? 0 : id, state);
         }
     }
 

@@ -7,9 +7,4 @@ package dev.grapevine.store;
  * @param corruptBytes corrupt bytes that had been fsynced; a copy of the file is kept
  * @param isMissing whether the directory was used before but the log file is missing
  */
-record Recovery(long tornBytes, long corruptBytes, boolean isMissing) {
-    /** Returns whether the recovered map is a consistent snapshot of some point in time. */
-    boolean isIntact() {
-        return corruptBytes == 0 && !isMissing;
-    }
-}
+record Recovery(long tornBytes, long corruptBytes, boolean isMissing) {}

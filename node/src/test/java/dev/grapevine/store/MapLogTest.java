@@ -181,7 +181,7 @@ public class MapLogTest {
             Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             MapLog damaged = new MapLog(disk, 200);
             Recovery recovery = damaged.open(found);
-            assertThat(recovery.isIntact()).isEqualTo(damaged.isUsable());
+            assertThat(isIntact(recovery)).isEqualTo(damaged.isUsable());
             for (byte[] value : found.values()) assertThat(text(value)).matches("(([0-9]+) of " + round + ")+");
             if (!damaged.isUsable()) compact(damaged, found);
             Map<StoreKey, byte[]> again = new LinkedHashMap<>();
@@ -213,7 +213,7 @@ public class MapLogTest {
             Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             Recovery recovery = new MapLog(disk, 1 << 20).open(found);
             assertThat(found).as("bit %s", bit).hasSizeGreaterThanOrEqualTo(19);
-            assertThat(recovery.isIntact() && recovery.tornBytes() == 0)
+            assertThat(isIntact(recovery) && recovery.tornBytes() == 0)
                     .as("bit %s passes unnoticed", bit)
                     .isFalse();
             found.forEach((key, value) -> assertThat(value).isEqualTo(state.get(key)));
@@ -240,7 +240,7 @@ public class MapLogTest {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(2));
         disk.put(MapLog.LOG, files[1]);
         Map<StoreKey, byte[]> found = new LinkedHashMap<>();
-        assertThat(new MapLog(disk, 1 << 20).open(found).isIntact()).isFalse();
+        assertThat(isIntact(new MapLog(disk, 1 << 20).open(found))).isFalse();
         assertThat(found).hasSizeGreaterThan(34);
         assertThat(found.values()).allMatch(value -> value.length == 21);
     }
@@ -257,7 +257,7 @@ public class MapLogTest {
             corrupt[7] ^= (byte) bits;
             disk.put(MapLog.LOG, corrupt);
             Map<StoreKey, byte[]> found = new LinkedHashMap<>();
-            assertThat(new MapLog(disk, 1 << 20).open(found).isIntact()).isFalse();
+            assertThat(isIntact(new MapLog(disk, 1 << 20).open(found))).isFalse();
             assertThat(found).containsOnlyKeys(key(1));
         }
     }
@@ -293,11 +293,16 @@ public class MapLogTest {
             disk.put(MapLog.LOG, Arrays.copyOf(intact, cut));
             Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             Recovery recovery = new MapLog(disk, 1 << 20).open(found);
-            assertThat(recovery.isIntact()).isEqualTo(cut >= start);
+            assertThat(isIntact(recovery)).isEqualTo(cut >= start);
             assertThat(found).hasSizeGreaterThanOrEqualTo(records);
             assertThat(disk.bytes(MapLog.LOG)).hasSizeLessThanOrEqualTo(cut);
             records = found.size();
         }
         assertThat(records).isEqualTo(5);
+    }
+
+    /** Returns whether the recovered map is a consistent snapshot of some point in time. */
+    private static boolean isIntact(Recovery recovery) {
+        return recovery.corruptBytes() == 0 && !recovery.isMissing();
     }
 }
