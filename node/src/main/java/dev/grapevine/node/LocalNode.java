@@ -31,7 +31,6 @@ import dev.grapevine.TopicOptions;
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.coordinates.engine.CoordinateCommand;
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Evidence;
@@ -153,11 +152,10 @@ final class LocalNode implements Grapevine {
         members = new MemberList(name, machine, driver, router::version, router::live);
         meters = new LocalMeters(driver, machine);
         decodingFailures = new DecodingFailures(name, driver, listeners, members::all);
-        if (store != null) store.reportTo(meters);
+        if (store != null) store.reportTo(driver, meters);
 
         // The features.
         discovery = new SeedDiscovery(
-                config.get(CLUSTER),
                 config.seedProviders,
                 config.get(COLD_START_TIMEOUT),
                 config.bind().port() == 0 && !binding.isSimulated(),
@@ -216,7 +214,6 @@ final class LocalNode implements Grapevine {
                 this::services,
                 state,
                 machine,
-                replica,
                 rings,
                 published,
                 extensions::all,
@@ -412,17 +409,18 @@ final class LocalNode implements Grapevine {
     public CompletableFuture<Void> join(String... seeds) {
         List<String> parsed = new ArrayList<>();
         for (String seed : seeds) parsed.addAll(SeedParser.parse(seed));
-        return execute(new MemberCommand.Join(parsed));
+        return driver.perform(new MemberCommand.Join(parsed));
     }
 
     @Override
     public CompletableFuture<Void> setTags(Map<String, String> tags) {
-        return execute(new MemberCommand.SetTags(Arguments.tags(tags)));
+        return driver.perform(new MemberCommand.SetTags(Arguments.tags(tags)));
     }
 
     @Override
     public CompletableFuture<Void> setAdvertised(Address address) {
-        return execute(new MemberCommand.SetAddress(Objects.requireNonNull(address, "address must not be null")));
+        return driver.perform(
+                new MemberCommand.SetAddress(Objects.requireNonNull(address, "address must not be null")));
     }
 
     @Override
@@ -534,10 +532,6 @@ final class LocalNode implements Grapevine {
     @Override
     public boolean isClosed() {
         return closing.get() || driver.closed().isDone();
-    }
-
-    private CompletableFuture<Void> execute(Command command) {
-        return driver.command(command).thenAccept(result -> {});
     }
 
     @Override

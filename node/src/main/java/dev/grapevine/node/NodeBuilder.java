@@ -266,7 +266,7 @@ public final class NodeBuilder implements Builder, Setting.Target {
 
     @Override
     public Grapevine start() {
-        return new NodeLauncher(config).start(null);
+        return start(node -> {});
     }
 
     @Override

@@ -107,7 +107,8 @@ final class NodeConfig {
 
     @Nullable
     KeyringFile keyringFile() {
-        return KeyringFile.of(find(DATA_DIRECTORY).orElse(null), keys());
+        EncryptionKeys keys = keys();
+        return keys == null || find(DATA_DIRECTORY).isEmpty() ? null : new KeyringFile(get(DATA_DIRECTORY), keys);
     }
 
     /** Returns the options of TLS, with the rules that were set as text; null without TLS. */

@@ -52,7 +52,6 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
@@ -85,12 +84,8 @@ final class NodeLauncher {
         transport = config.transport(tls == null ? null : tls.initialAdmission());
     }
 
-    /** @param setup called with the node before any event is delivered; null for none */
-    Grapevine start(@Nullable Consumer<? super Grapevine> setup) {
-        return withBinding(binding -> run(binding, setup == null ? node -> {} : setup));
-    }
-
-    private <T> T withBinding(Function<Binding, T> starter) {
+    /** @param setup called with the node before any event is delivered */
+    Grapevine start(Consumer<? super Grapevine> setup) {
         try (Binding binding = Environment.current().bind(config.name, config.bind(), transport.mode())) {
             if (binding.isSimulated() && config.executor != null)
                 throw new IllegalArgumentException(
@@ -105,7 +100,7 @@ final class NodeLauncher {
                             ": seed \"" + seed + "\" needs a port (HOST:PORT), since ",
                             BIND,
                             " has an ephemeral port");
-            return starter.apply(binding);
+            return run(binding, setup);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -187,7 +182,6 @@ final class NodeLauncher {
             driver = binding.run(hosted, driverSettings(), router);
             if (tls != null) tls.watch(driver);
             if (!config.get(DISABLE_INSPECTION)) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
-            if (store != null) store.onError(driver::reportDiskError);
             LocalNode node = new LocalNode(config, binding, machine, driver, router, listeners, store, recorder, tls);
             if (lookup != null) lookup.watch(driver.closed(), driver::isSuspended, driver::post);
             else if (advertise == null && binding.addresses().size() > 1)

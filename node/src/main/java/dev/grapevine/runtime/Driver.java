@@ -68,6 +68,11 @@ public interface Driver extends AutoCloseable {
         return command(command).thenApply(conversion);
     }
 
+    /** Like {@link #command(Command)}, for a command whose result says nothing. */
+    default CompletableFuture<Void> perform(Command command) {
+        return command(command).thenAccept(result -> {});
+    }
+
     /**
      * Like {@link #command(Command)}, for a caller that completes a {@link #promise} of its own.
      *

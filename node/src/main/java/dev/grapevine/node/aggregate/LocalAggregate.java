@@ -22,12 +22,12 @@ public record LocalAggregate(String name, Driver driver, ListenerRegistry listen
     @Override
     public CompletableFuture<Void> contribute(double value) {
         Aggregator.checkValue(value);
-        return driver.command(new AggregateCommand.Contribute(name, value)).thenAccept(result -> {});
+        return driver.perform(new AggregateCommand.Contribute(name, value));
     }
 
     @Override
     public CompletableFuture<Void> withdraw() {
-        return driver.command(new AggregateCommand.Withdraw(name)).thenAccept(result -> {});
+        return driver.perform(new AggregateCommand.Withdraw(name));
     }
 
     @Override

@@ -187,7 +187,7 @@ public final class HealthReasons {
     }
 
     /** Lists the first few, and counts the others. */
-    static String names(List<String> names) {
+    public static String names(List<String> names) {
         return String.join(", ", names.stream().limit(MAX_NAMES).toList())
                 + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
     }

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** The keys that an operator has rotated to, in the data directory. They replace the configured ones at a start, unless the configuration has got another primary key since. */
 public final class KeyringFile {
@@ -22,16 +21,11 @@ public final class KeyringFile {
     private final EncryptionKeys configured;
     private final String header;
 
-    private KeyringFile(Path directory, EncryptionKeys configured) {
+    public KeyringFile(Path directory, EncryptionKeys configured) {
         this.file = directory.toAbsolutePath().resolve("keyring");
         this.configured = configured;
         this.header =
                 "# replaces the configured key " + Key.of(configured.encoded().getFirst());
-    }
-
-    /** Returns the file of a node; null if it has no key or no data directory. */
-    public static @Nullable KeyringFile of(@Nullable Path directory, @Nullable EncryptionKeys configured) {
-        return configured == null || directory == null ? null : new KeyringFile(directory, configured);
     }
 
     /** Returns the keys to start with. */

@@ -1,7 +1,6 @@
 package dev.grapevine.node.keys;
 
 import dev.grapevine.Keyring;
-import dev.grapevine.core.Command;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeMachine;
@@ -21,25 +20,21 @@ public record LocalKeyring(Driver driver, NodeMachine machine) implements Keyrin
 
     @Override
     public CompletableFuture<Void> install(byte[] key) {
-        return submit(new NodeCommand.InstallKey(copyOf(key)));
+        return driver.perform(new NodeCommand.InstallKey(copyOf(key)));
     }
 
     @Override
     public CompletableFuture<Void> use(byte[] key) {
-        return submit(new NodeCommand.UseKey(copyOf(key)));
+        return driver.perform(new NodeCommand.UseKey(copyOf(key)));
     }
 
     @Override
     public CompletableFuture<Void> remove(byte[] key) {
-        return submit(new NodeCommand.RemoveKey(copyOf(key)));
+        return driver.perform(new NodeCommand.RemoveKey(copyOf(key)));
     }
 
     private static byte[] copyOf(byte[] key) {
         EncryptionKeys.checkLength(key);
         return key.clone();
-    }
-
-    private CompletableFuture<Void> submit(Command command) {
-        return driver.command(command).thenAccept(result -> {});
     }
 }

@@ -51,7 +51,6 @@ public final class EventLogger {
     private static final long JOIN_NANOS = 2_000_000_000L; // ample for a seed that runs
     private static final int MAX_LINES_PER_WINDOW = 20;
     private static final int MAX_REFUSALS = 256;
-    private static final int MAX_NAMES_PER_LINE = 5;
 
     private record Line(Level level, String text) {}
 
@@ -300,9 +299,7 @@ public final class EventLogger {
     }
 
     private void logJoins() {
-        String names = String.join(", ", joined.subList(0, Math.min(MAX_NAMES_PER_LINE, joined.size())));
-        if (joined.size() > MAX_NAMES_PER_LINE) names += " and " + (joined.size() - MAX_NAMES_PER_LINE) + " more";
-        add(Level.INFO, "new members: " + names);
+        add(Level.INFO, "new members: " + HealthReasons.names(joined));
         joined.clear();
     }
 

@@ -25,7 +25,6 @@ import java.util.function.Supplier;
 
 /** Reports the jobs, locks and rate limiters of all groups, and controls jobs. This node need not be in any group. */
 record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> extensions, PeerClient peers) {
-    private static final int MAX_ROWS = 50_000; // of all members' answers together
     private static final Comparator<JobInfo> BY_PROGRESS = Comparator.<JobInfo>comparingLong(
                     job -> job.runs().isEmpty() ? 0 : job.runs().getFirst().token())
             .thenComparing(
@@ -40,11 +39,7 @@ record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> ex
 
     CoordinationReport report(ManagementRequest.Coordination request) {
         Paging paging = request.paging();
-        var answers = ask(
-                request.part(),
-                request.group(),
-                request.name(),
-                new Paging(paging.from(), Math.clamp(MAX_ROWS / Math.max(1, memberList.live()), 1, paging.limit())));
+        var answers = ask(request.part(), request.group(), request.name(), peers.perMember(paging));
         PageCollector<Row> page = new PageCollector<>(paging);
         Map<String, List<JobInfo>> jobs = new TreeMap<>();
         for (CoordinationReport answer : answers.values().values()) {

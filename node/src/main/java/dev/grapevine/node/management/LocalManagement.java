@@ -17,6 +17,7 @@ import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.keys.KeyringFile;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.ring.RingRegistry;
+import dev.grapevine.node.state.LocalReplicatedState;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.topic.PublishBuffer;
 import dev.grapevine.stack.NodeMachine;
@@ -60,9 +61,8 @@ public final class LocalManagement {
             HealthMonitor health,
             Supplier<Map<String, Long>> metrics,
             Supplier<? extends ServiceRegistry> services,
-            ReplicatedState replicated,
+            LocalReplicatedState replicated,
             NodeMachine machine,
-            Replica replica,
             RingRegistry openRings,
             PublishBuffer published,
             Supplier<? extends List<?>> extensions,
@@ -75,6 +75,7 @@ public final class LocalManagement {
         this.services = services;
         this.replicated = replicated;
         this.allowsWrites = allowsWrites;
+        Replica replica = replicated.replica();
         address = replica.driver().address();
         PeerClient peers = new PeerClient(memberList, replica.driver(), this::answer);
         replacements = new Replacements(

@@ -58,6 +58,13 @@ record MemberRemoval(MemberList memberList, RingReports rings, PeerClient peers)
                         .toList());
     }
 
+    private boolean isListed(String name) {
+        return memberList
+                .find(name)
+                .filter(member -> member.status() != Status.LEFT)
+                .isPresent();
+    }
+
     private boolean isOnlyOnDisk(String name) {
         return memberList.find(name).isEmpty() && memberList.wasPeer(name);
     }
@@ -68,10 +75,7 @@ record MemberRemoval(MemberList memberList, RingReports rings, PeerClient peers)
 
     private List<String> remove(String name, List<RingInfo> affected, PeerRequest.Audit audit) {
         // Gossip spreads the removal of a failed member. If the member list has dropped it, the rings must be told.
-        List<String> targets = memberList
-                        .find(name)
-                        .filter(member -> member.status() != Status.LEFT)
-                        .isPresent()
+        List<String> targets = isListed(name)
                 ? List.of(memberList.self())
                 : affected.stream()
                         .filter(ring -> has(ring, name))
@@ -95,10 +99,7 @@ record MemberRemoval(MemberList memberList, RingReports rings, PeerClient peers)
         try {
             memberList.forceLeave(name).join();
         } catch (CompletionException e) {
-            if (memberList
-                    .find(name)
-                    .filter(member -> member.status() != Status.LEFT)
-                    .isPresent()) throw e;
+            if (isListed(name)) throw e;
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.node.management;
 
 import dev.grapevine.management.ManagementCodec;
 import dev.grapevine.management.ManagementException;
+import dev.grapevine.management.Paging;
 import dev.grapevine.membership.Member;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.rpc.RpcCommand;
@@ -28,6 +29,7 @@ record PeerClient(MemberList memberList, Driver driver, Function<PeerRequest<?>,
     private static final long LAST_START_NANOS = 4_000_000_000L;
     private static final int MAX_IN_FLIGHT = 256;
     private static final int MAX_LISTED = 10;
+    private static final int MAX_ROWS = 50_000; // of all members' answers together
 
     /** The answers, and why the others are missing, both by member. */
     record Answers<R>(SortedMap<String, R> values, SortedMap<String, String> errors) {
@@ -71,6 +73,11 @@ record PeerClient(MemberList memberList, Driver driver, Function<PeerRequest<?>,
         for (Member member : failed)
             if (!answers.values.containsKey(member.name())) answers.errors.put(member.name(), "has failed");
         return answers;
+    }
+
+    /** Returns the page to ask each member for. */
+    Paging perMember(Paging paging) {
+        return new Paging(paging.from(), Math.clamp(MAX_ROWS / Math.max(1, memberList.live()), 1, paging.limit()));
     }
 
     <R extends Record> Answers<R> ask(Collection<String> members, PeerRequest<R> request) {

@@ -14,12 +14,9 @@ import java.util.Map;
 
 /** Reports who uses which topic. Gossip carries only hashes of subscriptions, so all members are asked. */
 record TopicReports(MemberList memberList, ListenerRegistry listeners, PublishBuffer buffer, PeerClient peers) {
-    private static final int MAX_ROWS = 50_000; // of all members' answers together
 
     TopicsReport report(String topic, Paging paging) {
-        Paging each =
-                new Paging(paging.from(), Math.clamp(MAX_ROWS / Math.max(1, memberList.live()), 1, paging.limit()));
-        var answers = peers.askLive(new PeerRequest.OwnTopics(topic, each));
+        var answers = peers.askLive(new PeerRequest.OwnTopics(topic, peers.perMember(paging)));
         PageCollector<TopicUse> page = new PageCollector<>(paging);
         for (TopicsReport answer : answers.values().values()) {
             page.endBefore(answer.next());

@@ -102,7 +102,6 @@ public final class MemberList {
     }
 
     public CompletableFuture<Void> forceLeave(String member) {
-        return driver.command(new MemberCommand.ForceLeave(Arguments.memberName(member)))
-                .thenAccept(result -> {});
+        return driver.perform(new MemberCommand.ForceLeave(Arguments.memberName(member)));
     }
 }

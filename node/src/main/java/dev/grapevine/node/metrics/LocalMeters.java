@@ -72,7 +72,7 @@ public final class LocalMeters implements Meters {
             try {
                 listener.onSample(sample);
             } catch (RuntimeException e) {
-                remove(listener, e);
+                if (listeners.remove(listener)) logFailure(e);
             }
         }
     }
@@ -134,10 +134,6 @@ public final class LocalMeters implements Meters {
 
     public static String tag(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
-    }
-
-    private void remove(Listener failed, RuntimeException e) {
-        if (listeners.remove(failed)) logFailure(e);
     }
 
     public synchronized void close() {

@@ -42,7 +42,6 @@ final class IncomingQuery<Q, R> implements Query.Request<Q, R> {
         } catch (CommandRejectedException e) {
             return driver.failed(new RejectedException(e.reason(), e.getMessage()));
         }
-        return driver.command(new QueryCommand.Respond(received.sender(), received.id(), bytes))
-                .thenAccept(result -> {});
+        return driver.perform(new QueryCommand.Respond(received.sender(), received.id(), bytes));
     }
 }

@@ -194,7 +194,7 @@ public final class LocalRing implements Ring {
 
     // ---- for RPC and closing ----
 
-    /** Returns whether this node owns the key, and if so delays its hand-off until {@link #endRequest}. */
+    /** Returns whether this node owns the key, and if so delays its hand-off until {@link RingListeners#endRequest}. */
     public boolean beginRequest(String key) {
         // Registered before the check, so that a revocation either is seen here or sees this request.
         listeners.beginRequest(key);
@@ -203,25 +203,12 @@ public final class LocalRing implements Ring {
         return false;
     }
 
-    /** Notes that the current thread runs a request handler, until {@link #exitHandler}. */
-    public void enterHandler() {
-        listeners.enter();
-    }
-
-    public void exitHandler() {
-        listeners.exit();
-    }
-
-    public void endRequest(String key) {
-        listeners.endRequest(key);
-    }
-
     public Supplier<GroupView> watchGroup(Runnable onChange) {
         onGroupChange = onChange;
         return () -> isValid(state) ? group : group.withoutSession(); // in this order, the reverse of the events'
     }
 
-    RingListeners listeners() {
+    public RingListeners listeners() {
         return listeners;
     }
 

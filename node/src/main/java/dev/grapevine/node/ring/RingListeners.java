@@ -8,7 +8,6 @@ import dev.grapevine.ring.Slots;
 import dev.grapevine.runtime.Driver;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -17,8 +16,8 @@ import java.util.function.Predicate;
  * Runs the listeners of one ring in order, and tells the machine when they and the request handlers have let go of
  * revoked keys. The lock is never held while application code runs, since the event loop takes it.
  */
-final class RingListeners {
-    private static final long RETRY_MILLIS = 100;
+public final class RingListeners {
+    private static final long RETRY_NANOS = 100_000_000;
 
     private final String ring;
     private final long ringId;
@@ -98,11 +97,11 @@ final class RingListeners {
     }
 
     /** Notes that the current thread runs a listener or a request handler, until {@link #exit}. */
-    synchronized void enter() {
+    public synchronized void enter() {
         workers.add(Thread.currentThread());
     }
 
-    synchronized void exit() {
+    public synchronized void exit() {
         workers.remove(Thread.currentThread());
     }
 
@@ -110,7 +109,7 @@ final class RingListeners {
         activeKeys.add(key);
     }
 
-    synchronized void endRequest(String key) {
+    public synchronized void endRequest(String key) {
         activeKeys.remove(key);
         confirm();
     }
@@ -124,10 +123,7 @@ final class RingListeners {
         if (finishedRevocation <= confirmedRevocation || driver.closed().isDone()) return;
         for (String key : activeKeys) if (!owned.contains(Slots.of(key, ringId))) return;
         if (driver.post(new RingCommand.Released(ring, finishedRevocation))) confirmedRevocation = finishedRevocation;
-        else // the command queue is full
-        driver.<Void>promise()
-                    .completeOnTimeout(null, RETRY_MILLIS, TimeUnit.MILLISECONDS)
-                    .thenRunAsync(this::confirm, driver.executor());
+        else driver.delay(RETRY_NANOS).thenRunAsync(this::confirm, driver.executor()); // the command queue is full
     }
 
     /** Returns whether the current thread is running application code that a hand-off waits for. */

@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
 public final class RingRegistry implements NodeHealth.Check {
     private static final long HANDOFF_TIMEOUT_SECONDS = 60; // for work on revoked keys to finish
     private static final long STARTUP_NANOS = 60_000_000_000L; // for the other members of a new cluster to start
-    private static final long LOG_DELAY_SECONDS = 6; // longer than a cold start or a failover
+    private static final long LOG_DELAY_NANOS = 6_000_000_000L; // longer than a cold start or a failover
 
-    private static final long ARBITER_LOG_DELAY_SECONDS = 13; // a cold start then waits out a challenge
+    private static final long ARBITER_LOG_DELAY_NANOS = 13_000_000_000L; // a cold start then waits out a challenge
 
     private final String node;
     private final Driver driver;
@@ -201,9 +201,7 @@ public final class RingRegistry implements NodeHealth.Check {
         if (!logChecks.add(ring.name())) return;
         List<String> before = problems(ring);
         driver.executor()
-                .execute(() -> driver.<Void>promise()
-                        .completeOnTimeout(
-                                null, arbiter == null ? LOG_DELAY_SECONDS : ARBITER_LOG_DELAY_SECONDS, TimeUnit.SECONDS)
+                .execute(() -> driver.delay(arbiter == null ? LOG_DELAY_NANOS : ARBITER_LOG_DELAY_NANOS)
                         .thenRunAsync(() -> log(ring, before), driver.executor()));
     }
 

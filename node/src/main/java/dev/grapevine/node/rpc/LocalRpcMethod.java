@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and traces the requests of one method. */
 record LocalRpcMethod<Q, R>(
-        RpcDispatcher dispatcher,
+        LocalRpc rpc,
         OwnerRequests ownerRequests,
         String name,
         boolean isTraced,
@@ -47,7 +47,7 @@ record LocalRpcMethod<Q, R>(
     private Subscription register(ConcurrencyLimit limit, Consumer<? super Request<Q, R>> handler) {
         Objects.requireNonNull(handler, "handler must not be null");
         Consumer<IncomingCall> typed = call -> handler.accept(new LocalRequest<>(call, requests, responses));
-        return dispatcher.register(name, limit, isTraced ? call -> call.trace(dispatcher.spans(), typed) : typed);
+        return rpc.register(name, limit, isTraced ? call -> call.trace(rpc.spans(), typed) : typed);
     }
 
     @Override
@@ -64,7 +64,7 @@ record LocalRpcMethod<Q, R>(
                 member,
                 requests.encode(null, request),
                 headers,
-                (payload, encodedHeaders) -> dispatcher.request(
+                (payload, encodedHeaders) -> rpc.request(
                         member,
                         name,
                         "",
@@ -94,8 +94,7 @@ record LocalRpcMethod<Q, R>(
                 null,
                 requests.encode(key, request),
                 headers,
-                (payload, encodedHeaders) -> dispatcher
-                        .meters()
+                (payload, encodedHeaders) -> rpc.meters()
                         .time(
                                 Metric.RPC_CLIENT_REQUESTS,
                                 () -> decode(
@@ -117,8 +116,7 @@ record LocalRpcMethod<Q, R>(
             @Nullable String member, byte[] payload, Map<String, String> headers, Sender<R> sender) {
         if (!isTraced) return sendIfFits(payload, Headers.encode(headers), sender);
         Map<String, String> attributes = member == null ? Map.of() : Map.of(Spans.PEER, member);
-        return dispatcher
-                .spans()
+        return rpc.spans()
                 .send(Operation.Kind.RPC_CLIENT, name, attributes, headers, all -> sendIfFits(payload, all, sender));
     }
 
@@ -126,8 +124,8 @@ record LocalRpcMethod<Q, R>(
         try {
             RpcProtocol.checkPayload("request", payload);
         } catch (CommandRejectedException e) {
-            dispatcher.meters().record(Metric.RPC_CLIENT_REQUESTS, 0, name, LocalMeters.tag(e.reason()));
-            return dispatcher.failed(new RejectedException(e.reason(), e.getMessage()));
+            rpc.meters().record(Metric.RPC_CLIENT_REQUESTS, 0, name, LocalMeters.tag(e.reason()));
+            return rpc.failed(new RejectedException(e.reason(), e.getMessage()));
         }
         return sender.send(payload, headers);
     }

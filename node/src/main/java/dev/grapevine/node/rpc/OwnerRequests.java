@@ -35,7 +35,7 @@ final class OwnerRequests {
     private record ListedOwners(long version, OwnerTable table) {}
 
     private final Driver driver;
-    private final RpcDispatcher rpc;
+    private final LocalRpc rpc;
     private final RingRegistry rings;
     private final FailingOperations operations;
     private final Supplier<MemberList.Snapshot> members;
@@ -43,7 +43,7 @@ final class OwnerRequests {
 
     OwnerRequests(
             Driver driver,
-            RpcDispatcher rpc,
+            LocalRpc rpc,
             RingRegistry rings,
             Supplier<MemberList.Snapshot> members,
             FailingOperations operations) {

@@ -77,7 +77,7 @@ final class RpcHandler {
     private void handle(RequestScheduler.Task task, @Nullable LocalRing ring) {
         long startNanos = meters.start();
         IncomingCall call = new IncomingCall(task.request, driver);
-        if (ring != null) ring.enterHandler();
+        if (ring != null) ring.listeners().enter();
         try {
             if (isClosed) call.reject(RpcStatus.NO_HANDLER);
             else handler.accept(call);
@@ -87,10 +87,10 @@ final class RpcHandler {
             call.fail(e);
             throw e;
         } finally {
-            if (ring != null) ring.exitHandler();
+            if (ring != null) ring.listeners().exit();
             task.onReturned();
             call.whenEnded(() -> {
-                if (ring != null) ring.endRequest(task.request.key());
+                if (ring != null) ring.listeners().endRequest(task.request.key());
                 release(task.request);
                 task.onEnded(true);
                 if (meters.isObserved())

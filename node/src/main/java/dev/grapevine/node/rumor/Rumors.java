@@ -26,7 +26,7 @@ public record Rumors(Driver driver, ListenerRegistry listeners, DecodingFailures
         } catch (CommandRejectedException e) {
             return driver.failed(new RejectedException(e.reason(), e.getMessage()));
         }
-        return driver.command(new PublishRumor(payload.clone())).thenAccept(id -> {});
+        return driver.perform(new PublishRumor(payload.clone()));
     }
 
     /** See {@link dev.grapevine.Grapevine#onRumor}. */

@@ -39,7 +39,6 @@ import org.slf4j.Logger;
 public final class SeedDiscovery implements NodeHealth.Check {
     private static final long DEREGISTER_TIMEOUT_SECONDS = 2;
 
-    private final String cluster;
     private final String name;
     private final long coldStartTimeoutNanos;
     private final BlockingCalls blocking;
@@ -56,7 +55,6 @@ public final class SeedDiscovery implements NodeHealth.Check {
 
     /** @param needsPorts whether a seed must name its port, because the node's own is ephemeral */
     public SeedDiscovery(
-            String cluster,
             List<SeedProvider> providers,
             Duration coldStartTimeout,
             boolean needsPorts,
@@ -66,7 +64,6 @@ public final class SeedDiscovery implements NodeHealth.Check {
             MemberList members,
             LocalMeters meters,
             Logger log) {
-        this.cluster = cluster;
         this.name = members.self();
         this.coldStartTimeoutNanos = TimeUnit.NANOSECONDS.convert(coldStartTimeout);
         this.blocking = blocking;
@@ -210,7 +207,11 @@ public final class SeedDiscovery implements NodeHealth.Check {
 
     SeedProvider.Context context(Duration interval) {
         return driver.read(() -> new SeedProvider.Context(
-                cluster, name, machine.membership().self().address(), interval, machine.isInSync() && !isUnready));
+                machine.settings().cluster(),
+                name,
+                machine.membership().self().address(),
+                interval,
+                machine.isInSync() && !isUnready));
     }
 
     int liveMembers() {

@@ -250,7 +250,7 @@ public final class LocalServiceRegistry implements ServiceRegistry {
     public List<Service> of(String member) {
         List<Service> services = new ArrayList<>();
         Member owner = memberList.find(member).orElse(null);
-        textsOf(member).forEach((id, text) -> {
+        registrations.copyOf(member).forEach((id, text) -> {
             Service service = ServiceCodec.parse(id, text);
             if (service != null && index.contains(new Ref(service.name(), member, id)))
                 services.add(asSeenOn(owner, service, text));
@@ -273,11 +273,6 @@ public final class LocalServiceRegistry implements ServiceRegistry {
 
     private String textOf(String owner, String id) {
         return registrations.get(owner, id).orElse("");
-    }
-
-    /** Returns the encoded services of a member, ascending by id. */
-    private Map<String, String> textsOf(String owner) {
-        return registrations.copyOf(owner);
     }
 
     private static boolean hasNewValue(Changed change) {
@@ -327,7 +322,8 @@ public final class LocalServiceRegistry implements ServiceRegistry {
 
     private List<Ref> refsOf(String owner) {
         List<Ref> refs = new ArrayList<>();
-        textsOf(owner)
+        registrations
+                .copyOf(owner)
                 .forEach((id, text) -> ServiceCodec.name(text).ifPresent(name -> refs.add(new Ref(name, owner, id))));
         return refs;
     }

@@ -69,9 +69,7 @@ public record LocalReplicatedState(
 
     @Override
     public CompletableFuture<Void> setQuota(String collection, long bytes) {
-        return replica.driver()
-                .command(new StateCommand.SetQuota(collection, bytes))
-                .thenAccept(done -> {});
+        return replica.driver().perform(new StateCommand.SetQuota(collection, bytes));
     }
 
     @Override

@@ -270,12 +270,9 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
         state = replica;
     }
 
-    /** Sets the listener for write failures. It receives null once the store has recovered. */
-    public void onError(Consumer<? super @Nullable IOException> listener) {
-        log.onError(listener);
-    }
-
-    public void reportTo(LocalMeters meters) {
+    /** Reports failed writes and the recovery to the driver, and fsyncs and the queue to the meters. */
+    public void reportTo(Driver driver, LocalMeters meters) {
+        log.onError(driver::reportDiskError);
         log.onFsync(nanos -> meters.record(Metric.DISK_FSYNCS, nanos / 1e9));
         meters.add(samples -> samples.add(sample(Metric.DISK_QUEUE_RECORDS, log.queuedRecords())));
     }

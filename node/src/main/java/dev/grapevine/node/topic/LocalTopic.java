@@ -7,11 +7,9 @@ import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Event;
 import dev.grapevine.node.codec.CheckedCodec;
 import dev.grapevine.node.listeners.Coalescing;
-import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.node.listeners.SkippedMessages;
 import dev.grapevine.node.listeners.SubscriberQueue;
 import dev.grapevine.node.metrics.LocalMeters;
-import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Spans;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicEvent;
@@ -27,30 +25,17 @@ import org.jspecify.annotations.Nullable;
 /** Encodes and traces the messages of one topic. */
 final class LocalTopic<T> implements Topic<T> {
 
-    private final Driver driver;
-    private final ListenerRegistry listeners;
-    private final LocalMeters meters;
-    private final Spans spans;
+    private final Topics topics;
     private final boolean isTraced;
     private final PublishBuffer buffer;
     private final TopicId id; // keeps the topic open, see OpenTopics
     private final CheckedCodec<T> codec;
     private volatile @Nullable TopicOutbox outbox; // saves a lookup per message
 
-    LocalTopic(
-            Driver driver,
-            ListenerRegistry listeners,
-            LocalMeters meters,
-            Spans spans,
-            PublishBuffer buffer,
-            TopicId id,
-            CheckedCodec<T> codec) {
-        this.driver = driver;
-        this.listeners = listeners;
-        this.meters = meters;
-        this.spans = spans;
-        this.isTraced = spans.traces(id.name());
-        this.buffer = buffer;
+    LocalTopic(Topics topics, TopicId id, CheckedCodec<T> codec) {
+        this.topics = topics;
+        this.isTraced = topics.spans.traces(id.name());
+        this.buffer = topics.buffer;
         this.id = id;
         this.codec = codec;
     }
@@ -74,7 +59,7 @@ final class LocalTopic<T> implements Topic<T> {
     public CompletableFuture<Publication> publish(T value, Map<String, String> headers) {
         byte[] bytes = codec.encode(null, value);
         return isTraced
-                ? spans.send(Operation.Kind.TOPIC_PUBLISH, name(), Map.of(), headers, all -> send(bytes, all))
+                ? topics.spans.send(Operation.Kind.TOPIC_PUBLISH, name(), Map.of(), headers, all -> send(bytes, all))
                 : send(bytes, Headers.encode(headers));
     }
 
@@ -88,6 +73,7 @@ final class LocalTopic<T> implements Topic<T> {
     public Subscription onMessage(Consumer<? super Message<T>> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
         Consumer<? super BatchedMessage<T>> consumer = isTraced ? traced(listener) : listener;
+        LocalMeters meters = topics.meters;
         SubscriberQueue.Receiver receiver = (batch, sequence, offset, length, at) -> {
             if (sequence == batch.firstSequence() && meters.isObserved()) {
                 meters.stop(Metric.TOPIC_LISTENER_WAIT, batch.atNanos(), name());
@@ -105,13 +91,13 @@ final class LocalTopic<T> implements Topic<T> {
             }
             consumer.accept(new BatchedMessage<>(batch, sequence, offset, length, at, value));
         };
-        Subscription subscription = listeners.addSubscriber(name(), receiver, driver);
+        Subscription subscription = topics.listeners.addSubscriber(name(), receiver, topics.driver);
         buffer.flush(name()); // or a later message could join a batch that is ahead of the subscription
         return subscription;
     }
 
     private Consumer<BatchedMessage<T>> traced(Consumer<? super Message<T>> listener) {
-        return message -> spans.run(
+        return message -> topics.spans.run(
                 Operation.Kind.TOPIC_PROCESS,
                 name(),
                 Map.of(Spans.PEER, message.origin()),
@@ -122,7 +108,7 @@ final class LocalTopic<T> implements Topic<T> {
     @Override
     public Subscription onLost(Consumer<? super Loss> listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        return listeners.addLossListener(
+        return topics.listeners.addLossListener(
                 name(), new Coalescing<>(Event.class, LocalTopic::publisherOf, LocalTopic::joinRanges), event -> {
                     Reference.reachabilityFence(id); // a listener keeps the topic open
                     listener.accept(

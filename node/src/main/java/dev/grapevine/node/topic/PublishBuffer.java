@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +37,7 @@ public final class PublishBuffer {
     private static final int WAITING_OVERHEAD_BYTES = 128; // estimated memory of a waiting message's future
     private static final int BATCH_OVERHEAD_BYTES = 512; // and of its batch and command
     private static final int BUFFER_BYTES_PER_TOPIC = 2_048;
-    private static final long SWEEP_SECONDS = 60;
+    private static final long SWEEP_NANOS = 60_000_000_000L;
 
     /** The credit of the topics with the same options. */
     private static final class Credit {
@@ -301,9 +300,7 @@ public final class PublishBuffer {
                 || topics.size() <= OpenTopics.ALWAYS_KEPT
                 || driver.closed().isDone()) return;
         isSweepScheduled = true;
-        driver.<Void>promise()
-                .completeOnTimeout(null, SWEEP_SECONDS, TimeUnit.SECONDS)
-                .thenRunAsync(this::onSweepDue, driver.executor());
+        driver.delay(SWEEP_NANOS).thenRunAsync(this::onSweepDue, driver.executor());
     }
 
     private synchronized void onSweepDue() {

@@ -16,11 +16,11 @@ import java.util.function.Consumer;
 
 /** Opens a node's topics. Thread-safe. */
 public final class Topics {
-    private final Driver driver;
-    private final ListenerRegistry listeners;
-    private final LocalMeters meters;
-    private final Spans spans;
-    private final PublishBuffer buffer;
+    final Driver driver;
+    final ListenerRegistry listeners;
+    final LocalMeters meters;
+    final Spans spans;
+    final PublishBuffer buffer;
     private final DecodingFailures failures;
     private final OpenTopics open = new OpenTopics();
 
@@ -47,7 +47,7 @@ public final class Topics {
             TopicId.checkName(name);
             Waits.throwIfClosed(driver, "open topic " + name);
         }
-        return new LocalTopic<>(driver, listeners, meters, spans, buffer, open.open(name, options), checked);
+        return new LocalTopic<>(this, open.open(name, options), checked);
     }
 
     /** Adds a listener without opening the topic. */
@@ -55,6 +55,6 @@ public final class Topics {
         Objects.requireNonNull(listener, "listener must not be null");
         TopicId id = new TopicId(name, TopicOptions.DEFAULT);
         CheckedCodec<T> checked = new CheckedCodec<>(codec, "topic", name, failures);
-        return new LocalTopic<>(driver, listeners, meters, spans, buffer, id, checked).onMessage(listener);
+        return new LocalTopic<>(this, id, checked).onMessage(listener);
     }
 }

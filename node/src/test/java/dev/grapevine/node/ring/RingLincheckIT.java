@@ -33,7 +33,7 @@ class RingLincheckIT {
             threads.execute(() -> ring.onChanged(revoked));
             if (ring.beginRequest("key")) {
                 check(!released.get(), "released during a request");
-                ring.endRequest("key");
+                ring.listeners().endRequest("key");
             }
             threads.join();
             check(released.get() && !ring.owns("key"), "not released");
