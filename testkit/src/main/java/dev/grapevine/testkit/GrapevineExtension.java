@@ -56,7 +56,6 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
                     AfterTestExecutionCallback,
                     Shrinker.Runner {
         private final GrapevineTest test;
-        private final Trial first;
         private final AtomicBoolean failed;
         private Trial trial;
         private @Nullable SimulatedCluster cluster;
@@ -64,14 +63,13 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
 
         Invocation(GrapevineTest test, Trial trial, AtomicBoolean failed) {
             this.test = test;
-            this.first = trial;
             this.trial = trial;
             this.failed = failed;
         }
 
         @Override
         public String getDisplayName(int invocation) {
-            return first.properties(test.nodes());
+            return trial.properties(test.nodes());
         }
 
         @Override
@@ -103,9 +101,9 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
             if (failure instanceof org.opentest4j.TestAbortedException) throw failure; // a failed assumption
             failed.set(true);
             this.context = context;
-            Shrinker shrinking = new Shrinker(context.getRequiredTestClass(), first, failure, faults(), this);
+            Shrinker shrinking = new Shrinker(context.getRequiredTestClass(), trial, failure, faults(), this);
             if (System.getProperty(Trial.SEED) == null) shrinking.run();
-            SeedFailure report = new SeedFailure(first.seed(), message(shrinking), shrinking.failure());
+            SeedFailure report = new SeedFailure(trial.seed(), message(shrinking), shrinking.failure());
             if (!shrinking.failure().equals(failure))
                 report.addSuppressed(failure); // the original failure, before shrinking
             throw report;

@@ -309,7 +309,8 @@ public final class SimulatedCluster implements AutoCloseable {
      */
     public void always(String description, Duration during, BooleanSupplier condition) {
         if (time.await(() -> !condition.getAsBoolean(), during))
-            throw new AssertionError("invariant violated at " + seconds() + ": " + description + "\n" + describe());
+            throw new AssertionError(
+                    "invariant violated at " + network.seconds() + ": " + description + "\n" + describe());
     }
 
     // ---- fault injection; faults are numbered, so that shrinking can skip them ----
@@ -360,9 +361,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Partitions the first half of the nodes from the second half. */
     public Fault partitionInHalves() {
-        int[] half = new int[size() / 2];
-        for (int i = 0; i < half.length; i++) half[i] = i;
-        return partition(half);
+        return partition(IntStream.range(0, size() / 2).toArray());
     }
 
     /** Drops all traffic from one node to another, but not in the other direction. */
@@ -531,7 +530,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Describes which nodes are up, how many members each sees, and the faults so far. */
     public String describe() {
-        StringBuilder text = new StringBuilder("cluster at " + seconds() + ":");
+        StringBuilder text = new StringBuilder("cluster at " + network.seconds() + ":");
         for (Grapevine node : nodes) {
             text.append("\n  ").append(node.name()).append(": ");
             if (node.isClosed()) {
@@ -552,10 +551,6 @@ public final class SimulatedCluster implements AutoCloseable {
 
     List<String> faults() {
         return network.faults();
-    }
-
-    private String seconds() {
-        return network.seconds();
     }
 
     /** Stops all nodes and their callbacks, and closes their files. {@link GrapevineTest} does this after each run. */

@@ -1,5 +1,7 @@
 package dev.grapevine.testkit;
 
+import static java.util.stream.Collectors.joining;
+
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
@@ -31,14 +33,9 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
     String properties(int defaultNodes) {
         StringBuilder text = new StringBuilder("-D" + SEED + "=" + seed);
         if (nodes != defaultNodes) text.append(" -D" + NODES + "=").append(nodes);
-        if (!without.isEmpty()) {
-            text.append(" -D" + WITHOUT + "=");
-            String comma = "";
-            for (int fault : without) {
-                text.append(comma).append(fault);
-                comma = ",";
-            }
-        }
+        if (!without.isEmpty())
+            text.append(" -D" + WITHOUT + "=")
+                    .append(without.stream().map(String::valueOf).collect(joining(",")));
         return text.toString();
     }
 

@@ -165,9 +165,7 @@ public final class ClusterReplay {
 
     /** Returns the number of datagrams sent by all nodes. */
     public long sent() {
-        long sent = 0;
-        for (NodeLog log : logs) sent += log.sent.size();
-        return sent;
+        return logs.stream().mapToLong(log -> log.sent.size()).sum();
     }
 
     /** Returns the number of sent datagrams that also appear in the receiver's recording. */

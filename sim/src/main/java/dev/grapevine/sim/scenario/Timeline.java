@@ -13,7 +13,9 @@ import dev.grapevine.sim.epidemic.PropagationTree;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -101,30 +103,28 @@ public final class Timeline implements Observer {
         List<Host> hosts = sim.hosts();
         int previousHosts = bytesBefore.length;
         bytesBefore = Arrays.copyOf(bytesBefore, hosts.size());
-        double sum = 0;
-        double max = 0;
-        int running = 0;
-        double views = 0;
-        int smallest = Integer.MAX_VALUE;
-        int largest = 0;
+        LongSummaryStatistics sent = new LongSummaryStatistics();
+        IntSummaryStatistics views = new IntSummaryStatistics();
         for (int i = 0; i < hosts.size(); i++) {
             Host host = hosts.get(i);
             long bytes = host.traffic().bytesSent();
-            double delta = i < previousHosts ? bytes - bytesBefore[i] : 0;
+            long delta = i < previousHosts ? bytes - bytesBefore[i] : 0;
             bytesBefore[i] = bytes;
             MembershipView node = NodeFactory.view(host);
             if (node == null || !host.isUp()) continue;
-            int view = node.liveMembers();
-            running++;
-            sum += delta;
-            max = Math.max(max, delta);
-            views += view;
-            smallest = Math.min(smallest, view);
-            largest = Math.max(largest, view);
+            sent.accept(delta);
+            views.accept(node.liveMembers());
         }
+        int running = (int) views.getCount();
         if (running > 0)
-            seconds.add(
-                    new Second(sim.nowNanos() / 1e9, sum / running, max, running, views / running, smallest, largest));
+            seconds.add(new Second(
+                    sim.nowNanos() / 1e9,
+                    sent.getAverage(),
+                    (double) sent.getMax(),
+                    running,
+                    views.getAverage(),
+                    views.getMin(),
+                    views.getMax()));
     }
 
     @Override
