@@ -1,31 +1,17 @@
 package dev.grapevine;
 
+import dev.grapevine.bench.Microbenchmark;
 import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.ring.Slots;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.Warmup;
 
 /** The lookup in {@link Ring#owner}, without the check of the lease. */
-@State(Scope.Benchmark)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
-@Fork(1)
-public class OwnerBenchmark {
+public class OwnerBenchmark extends Microbenchmark {
     @Param({"5", "1000"})
     int members;
 

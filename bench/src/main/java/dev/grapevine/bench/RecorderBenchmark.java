@@ -1,5 +1,6 @@
 package dev.grapevine.bench;
 
+import dev.grapevine.bench.harness.Site;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -9,33 +10,13 @@ import dev.grapevine.recorder.Recorder;
 import dev.grapevine.recorder.RecorderSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /** Measures the overhead of recording on one received packet and its reply. */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
-public class RecorderBenchmark {
+public class RecorderBenchmark extends Microbenchmark {
     record NoSettings() {}
 
     /** Echoes packets. */
@@ -61,7 +42,7 @@ public class RecorderBenchmark {
     boolean recorded;
 
     private final Effects effects = new Effects();
-    private Path directory;
+    private Site site;
     private Recorder recorder;
     private Machine machine;
     private Input input;
@@ -69,8 +50,8 @@ public class RecorderBenchmark {
 
     @Setup
     public void begin() throws IOException {
-        directory = Files.createTempDirectory("recorder-bench");
-        recorder = Recorder.open(RecorderSettings.in(directory), "echo", "bench", 1, new NoSettings());
+        site = new Site(1);
+        recorder = Recorder.open(RecorderSettings.in(site.member(0).directory()), "echo", "bench", 1, new NoSettings());
         machine = recorded ? recorder.wrap(new Echo()) : new Echo();
         input = new Input.Datagram(Address.loopback(7946), ByteBuffer.wrap(new byte[sizeBytes]));
     }
@@ -88,9 +69,6 @@ public class RecorderBenchmark {
     public void end() throws IOException {
         recorder.close();
         if (recorded) System.out.println("inputs lost to the disk: " + recorder.lostInputs());
-        try (Stream<Path> all = Files.walk(directory)) {
-            List<Path> deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
-            for (Path path : deepestFirst) Files.delete(path);
-        }
+        site.close();
     }
 }

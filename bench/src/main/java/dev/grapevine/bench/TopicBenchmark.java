@@ -10,25 +10,10 @@ import dev.grapevine.topic.Runs;
 import dev.grapevine.topic.TopicMessage;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.Warmup;
 
 /** Measures encoding and decoding of messages on topics. */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
-public class TopicBenchmark {
+public class TopicBenchmark extends Microbenchmark {
     private static final PublisherId SOURCE = new PublisherId("publisher", 1, Guarantee.RELIABLE, 60_000);
 
     private final TopicMessage payload = new TopicMessage.Payload(

@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.bench.Microbenchmark;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.GossipMode;
@@ -22,31 +23,16 @@ import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures encoding and decoding of messages. Decoding allocates the returned message with its contents, and nothing
  * else; encoding and packing allocate nothing.
  */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
-public class CodecBenchmark {
+public class CodecBenchmark extends Microbenchmark {
     private static final int PACKET_BYTES = 1400;
 
     private final Message ping = new Message.Ping(300, 77, 99);
