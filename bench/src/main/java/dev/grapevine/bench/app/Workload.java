@@ -12,55 +12,60 @@ import java.util.stream.Stream;
  *
  * @param number of threads, keys or rooms
  * @param actors how many of the three members do the work
- * @param peers the other libraries that offer it
  */
-record Workload(String name, Operation operation, int number, int sizeBytes, int actors, Set<Library> peers) {
+record Workload(String name, Operation operation, int number, int sizeBytes, int actors) {
     static final int MEMBERS = 3;
 
     enum Operation {
-        CALL,
-        PUT,
-        PUT_AWAITED,
-        PUT_REPLICATED,
-        INCREMENT,
-        PUBLISH,
-        LOCK,
-        LIMIT
+        CALL(Library.JGROUPS, Library.HAZELCAST),
+        PUT(Library.INFINISPAN, Library.HAZELCAST),
+        PUT_AWAITED(Library.INFINISPAN, Library.HAZELCAST),
+        PUT_REPLICATED(Library.INFINISPAN, Library.HAZELCAST),
+        INCREMENT(Library.HAZELCAST),
+        PUBLISH(Library.HAZELCAST),
+        LOCK(Library.HAZELCAST, Library.REDISSON),
+        LIMIT(Library.HAZELCAST);
+
+        /** The other libraries that offer it. */
+        @SuppressWarnings("ImmutableEnumChecker") // the set is unmodifiable
+        private final Set<Library> peers;
+
+        Operation(Library... peers) {
+            this.peers = Set.of(peers);
+        }
     }
 
     static final List<Workload> DEFAULT = List.of(
-            new Workload("rpc-1-caller", Operation.CALL, 1, 128, 1, Set.of(Library.JGROUPS, Library.HAZELCAST)),
-            new Workload("rpc-32-callers", Operation.CALL, 32, 128, 1, Set.of(Library.JGROUPS, Library.HAZELCAST)),
-            new Workload("rpc-16KiB", Operation.CALL, 8, 16384, 1, Set.of(Library.JGROUPS, Library.HAZELCAST)),
+            new Workload("rpc-1-caller", Operation.CALL, 1, 128, 1),
+            new Workload("rpc-32-callers", Operation.CALL, 32, 128, 1),
+            new Workload("rpc-16KiB", Operation.CALL, 8, 16384, 1),
             new Workload(
-                    "put-awaited", Operation.PUT_AWAITED, 1, 128, 1, Set.of(Library.INFINISPAN, Library.HAZELCAST)),
+                    "put-awaited", Operation.PUT_AWAITED, 1, 128, 1),
             new Workload(
                     "put-replicated-1",
                     Operation.PUT_REPLICATED,
                     1,
                     128,
-                    1,
-                    Set.of(Library.INFINISPAN, Library.HAZELCAST)),
+                    1),
             new Workload(
                     "put-replicated-32",
                     Operation.PUT_REPLICATED,
                     32,
                     128,
-                    1,
-                    Set.of(Library.INFINISPAN, Library.HAZELCAST)),
-            new Workload("counter", Operation.INCREMENT, 8, 0, 3, Set.of(Library.HAZELCAST)),
-            new Workload("overwrite-128B", Operation.PUT, 1000, 128, 3, Set.of(Library.INFINISPAN, Library.HAZELCAST)),
-            new Workload("overwrite-4KiB", Operation.PUT, 1000, 4096, 3, Set.of(Library.INFINISPAN, Library.HAZELCAST)),
-            new Workload("rooms-30", Operation.PUBLISH, 30, 128, 3, Set.of(Library.HAZELCAST)),
-            new Workload("rooms-3000", Operation.PUBLISH, 3000, 128, 3, Set.of(Library.HAZELCAST)));
+                    1),
+            new Workload("counter", Operation.INCREMENT, 8, 0, 3),
+            new Workload("overwrite-128B", Operation.PUT, 1000, 128, 3),
+            new Workload("overwrite-4KiB", Operation.PUT, 1000, 4096, 3),
+            new Workload("rooms-30", Operation.PUBLISH, 30, 128, 3),
+            new Workload("rooms-3000", Operation.PUBLISH, 3000, 128, 3));
 
     /** These run only when they are named. Their size is the number of keys. */
     private static final List<Workload> COORDINATION = List.of(
-            new Workload("lock", Operation.LOCK, 32, 10_000, 1, Set.of(Library.HAZELCAST, Library.REDISSON)),
-            new Workload("lock-1-caller", Operation.LOCK, 1, 10_000, 1, Set.of(Library.HAZELCAST, Library.REDISSON)),
-            new Workload("lock-contended", Operation.LOCK, 11, 1, 3, Set.of(Library.HAZELCAST, Library.REDISSON)),
-            new Workload("rate-limit", Operation.LIMIT, 32, 10_000, 1, Set.of(Library.HAZELCAST)),
-            new Workload("rate-limit-hot-key", Operation.LIMIT, 11, 1, 3, Set.of(Library.HAZELCAST)));
+            new Workload("lock", Operation.LOCK, 32, 10_000, 1),
+            new Workload("lock-1-caller", Operation.LOCK, 1, 10_000, 1),
+            new Workload("lock-contended", Operation.LOCK, 11, 1, 3),
+            new Workload("rate-limit", Operation.LIMIT, 32, 10_000, 1),
+            new Workload("rate-limit-hot-key", Operation.LIMIT, 11, 1, 3));
 
     static final List<Workload> ALL =
             Stream.concat(DEFAULT.stream(), COORDINATION.stream()).toList();
@@ -70,7 +75,7 @@ record Workload(String name, Operation operation, int number, int sizeBytes, int
     }
 
     boolean runsOn(Library library) {
-        return library.isGrapevine() || peers.contains(library);
+        return library.isGrapevine() || operation.peers.contains(library);
     }
 
     /** For the help. */

@@ -21,61 +21,21 @@ final class StateMember {
     private static final int READERS = 2;
     private static final int READS_PER_CLOCK_READING = 256;
 
-    private final Peer.ReplicatedMap map;
-    private final int index;
-    private final AtomicLong written = new AtomicLong();
-
     /** Returns the number of entries in the member's replica. The first of these requests opens the map. */
     record CountEntries() implements Request<Integer> {
         @Override
         public Integer run(Worker worker) throws Exception {
-            return of(worker).map.size();
+            return map(worker).size();
         }
-    }
-
-    record Write(long max, long millis) implements Request<Long> {
-        @Override
-        public Long run(Worker worker) throws Exception {
-            return of(worker).write(max, millis);
-        }
-    }
-
-    record Reads(long count, long misses, long nanos) {}
-
-    record Read(long keys, long millis) implements Request<Reads> {
-        @Override
-        public Reads run(Worker worker) throws Exception {
-            return of(worker).read(keys, millis);
-        }
-    }
-
-    /** Returns the live heap in bytes. */
-    record MeasureHeap() implements Request<Long> {
-        @Override
-        public Long run(Worker worker) {
-            System.gc();
-            return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
-        }
-    }
-
-    private StateMember(Peer.ReplicatedMap map, int index) {
-        this.map = map;
-        this.index = index;
-    }
-
-    private static StateMember of(Worker worker) throws Exception {
-        return worker.once(
-                StateMember.class,
-                () -> new StateMember(worker.peer().map(), worker.placement().index()));
-    }
-
-    private static String key(int writer, long number) {
-        long scattered = number * 7_654_321 % 10_000_000; // so that keys are not written in their order
-        return "key-" + writer + Long.toString(10_000_000 + scattered).substring(1);
     }
 
     /** Writes new keys until there are {@code max} more or the time is over. Returns how many. */
-    private long write(long max, long millis) throws Exception {
+    record Write(long max, long millis) implements Request<Long> {
+        @Override
+        public Long run(Worker worker) throws Exception {
+Peer.ReplicatedMap map = map(worker);
+int index = worker.placement().index();
+AtomicLong written = worker.once(Write.class, AtomicLong::new);
         long first = written.get();
         long end = System.nanoTime() + millis * 1_000_000;
         AtomicLong left = new AtomicLong(max);
@@ -90,10 +50,16 @@ final class StateMember {
             return true;
         });
         return written.get() - first;
+        }
     }
 
+    record Reads(long count, long misses, long nanos) {}
+
     /** Reads random keys among the first {@code keys} of member 0. */
-    private Reads read(long keys, long millis) throws Exception {
+    record Read(long keys, long millis) implements Request<Reads> {
+        @Override
+        public Reads run(Worker worker) throws Exception {
+Peer.ReplicatedMap map = map(worker);
         String[] wanted = new String[1 << 16];
         SplittableRandom random = new SplittableRandom(1);
         Arrays.setAll(wanted, i -> key(0, random.nextLong(keys)));
@@ -110,5 +76,26 @@ final class StateMember {
             return count;
         });
         return new Reads(reads, misses.get(), System.nanoTime() - start);
+        }
+    }
+
+    /** Returns the live heap in bytes. */
+    record MeasureHeap() implements Request<Long> {
+        @Override
+        public Long run(Worker worker) {
+            System.gc();
+            return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+        }
+    }
+
+    private StateMember() {}
+
+    private static Peer.ReplicatedMap map(Worker worker) throws Exception {
+        return worker.once(Peer.ReplicatedMap.class, worker.peer()::map);
+    }
+
+    private static String key(int writer, long number) {
+        long scattered = number * 7_654_321 % 10_000_000; // so that keys are not written in their order
+        return "key-" + writer + Long.toString(10_000_000 + scattered).substring(1);
     }
 }
