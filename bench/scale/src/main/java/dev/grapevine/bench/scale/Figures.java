@@ -89,7 +89,7 @@ final class Figures {
         put(heading, "busiest / mean", times(load.busiest() / load.mean()));
         put(heading, "share that crosses zones", whole(100 * load.crossZoneShare()) + " %");
         if (load.payloadCrossings() != null)
-            put(heading, "zone crossings per topic payload", decimal(load.payloadCrossings()));
+            put(heading, "zone crossings per topic payload", String.format(Locale.ROOT, "%,.1f", load.payloadCrossings()));
         load.byProtocol().forEach((name, bytes) -> put(heading, "mean without headers: " + name, whole(bytes)));
     }
 
@@ -101,8 +101,7 @@ final class Figures {
         put(heading, update + ", missed deliveries", Numbers.format(spread.missed()));
     }
 
-    private void addHeap(@Nullable Heap heap) {
-        if (heap == null) return;
+    private void addHeap(Heap heap) {
         String heading = "Heap per member, nothing shared";
         put(heading, "total, KiB", whole(heap.bytes() / 1024.0));
         if (heap.bytesPerInstance() != null) put(heading, "bytes per service instance", whole(heap.bytesPerInstance()));
@@ -137,9 +136,5 @@ final class Figures {
 
     static String whole(double value) {
         return Numbers.format(Math.round(value));
-    }
-
-    private static String decimal(double value) {
-        return String.format(Locale.ROOT, "%,.1f", value);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.bench.scale;
 
+import java.util.Objects;
 import dev.grapevine.bench.scale.Measurement.Heap;
 import dev.grapevine.bench.scale.Measurement.Load;
 import dev.grapevine.bench.scale.Measurement.Recovery;
@@ -104,8 +105,7 @@ final class FleetRun {
         return new Steady(sent, changes.health().result(), changes.topic().result(), heap(), falseFailures.take());
     }
 
-    private @Nullable Heap heap() {
-        if (!ObjectGraph.isAvailable()) return null;
+    private Heap heap() {
         Heap largest = null;
         for (int member : fleet.samples()) {
             if (fleet.workload().has(Part.RING)) fleet.ring(member).owner("a"); // allocates what lookups need
@@ -116,7 +116,7 @@ final class FleetRun {
                     : null;
             if (largest == null || bytes > largest.bytes()) largest = new Heap(bytes, perInstance, byPackage);
         }
-        return largest;
+        return Objects.requireNonNull(largest);
     }
 
     private Recovery restartATenth() {

@@ -30,14 +30,13 @@ record Measurement(
      *
      * @param health null without health changes
      * @param topic null without messages
-     * @param heap null if the JVM does not allow measuring it
      * @param falseFailures see {@link Recovery}
      */
     record Steady(
             Load load,
             @Nullable Spread health,
             @Nullable Spread topic,
-            @Nullable Heap heap,
+            Heap heap,
             int falseFailures) {}
 
     /**

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObjectGraph {
     /** The JDK's containers, whose spare capacity only their fields reveal. {@code jvm.options} opens these packages. */
-    static final List<String> OPENED = List.of("java.util", "java.util.concurrent", "java.util.concurrent.atomic");
+    private static final List<String> OPENED = List.of("java.util", "java.util.concurrent", "java.util.concurrent.atomic");
 
     private static final String OURS = "dev.grapevine";
     private static final int HEADER_BYTES = 12;
@@ -44,10 +44,6 @@ final class ObjectGraph {
     private final ArrayDeque<Reference> pending = new ArrayDeque<>();
 
     private ObjectGraph() {}
-
-    static boolean isAvailable() {
-        return OPENED.stream().allMatch(name -> Object.class.getModule().isOpen(name, ObjectGraph.class.getModule()));
-    }
 
     /** Returns the bytes by the Grapevine package that is nearest to the root among those that hold them. */
     static Map<String, Long> bytesByPackage(Object root) {

@@ -62,7 +62,7 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
 
     private static Plot empty(String file, String title, String unit, Collection<Integer> sizes) {
         double[] members = sizes.stream().mapToDouble(size -> size).toArray();
-        return new Plot(file, title, unit, members, List.of());
+        return new Plot(file, title, unit, members, new ArrayList<>());
     }
 
     private <T> Plot with(String name, Map<Integer, T> bySize, Function<T, @Nullable Double> figure) {
@@ -72,7 +72,8 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
             Double value = result == null ? null : figure.apply(result);
             values[i] = value == null ? Double.NaN : value;
         }
-        return Arrays.stream(values).allMatch(Double::isNaN) ? this : with(new Line(name, values, false));
+        if (!Arrays.stream(values).allMatch(Double::isNaN)) lines.add(new Line(name, values, false));
+        return this;
     }
 
     private Plot withTheory(String name, DoubleUnaryOperator shape) {
@@ -83,13 +84,8 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
         double scale = measured[first] / shape.applyAsDouble(members[first]);
         double[] theory =
                 Arrays.stream(members).map(n -> scale * shape.applyAsDouble(n)).toArray();
-        return with(new Line(name, theory, true));
-    }
-
-    private Plot with(Line line) {
-        List<Line> more = new ArrayList<>(lines);
-        more.add(line);
-        return new Plot(file, title, unit, members, more);
+        lines.add(new Line(name, theory, true));
+        return this;
     }
 
     Chart chart() {

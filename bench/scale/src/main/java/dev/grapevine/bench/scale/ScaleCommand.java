@@ -21,7 +21,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -170,11 +169,6 @@ public final class ScaleCommand implements Callable<Integer> {
             throw output.usageError("--append: " + e.getMessage());
         }
         System.setProperty("java.awt.headless", "true");
-        if (features == null && !ObjectGraph.isAvailable())
-            output.printError("the heap is not measured; for that, start Java with"
-                    + ObjectGraph.OPENED.stream()
-                            .map(name -> " --add-opens=java.base/" + name + "=ALL-UNNAMED")
-                            .collect(Collectors.joining()));
         try (InterruptHandler interrupts = new InterruptHandler()) {
             Set<Integer> sizes = new TreeSet<>(members);
             if (features != null && !parsed().hasMatchedOption("--members"))

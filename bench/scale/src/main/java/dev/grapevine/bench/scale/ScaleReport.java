@@ -60,7 +60,7 @@ record ScaleReport(
             throw new IllegalArgumentException(
                     file + " is not a result of bench/run scale: choose another directory", e);
         }
-        if (earlier.seed != seed || !earlier.workload.equals(workload) || earlier.features == null)
+        if (earlier.seed != seed || !earlier.workload.equals(workload))
             throw new IllegalArgumentException(file + " has another workload or seed: choose another directory");
         Map<Integer, Measurement> bySize = new TreeMap<>();
         for (ScaleReport report : List.of(earlier, this))
