@@ -27,7 +27,6 @@ record Workload(String name, Operation operation, int number, int sizeBytes, int
         LIMIT(Library.HAZELCAST);
 
         /** The other libraries that offer it. */
-        @SuppressWarnings("ImmutableEnumChecker") // the set is unmodifiable
         private final Set<Library> peers;
 
         Operation(Library... peers) {

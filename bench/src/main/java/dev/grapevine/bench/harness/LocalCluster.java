@@ -41,9 +41,9 @@ public final class LocalCluster {
                         "the members do not all see " + live.size() + " after " + TIMEOUT.toSeconds() + " s");
     }
 
-    /** Stops all members, without a leave where possible, since that takes longer. */
+    /** Kills all members, since a leave takes longer. */
     public void stop() throws Exception {
-        for (Peer member : live.reversed()) if (!member.kill()) member.leave();
+        for (Peer member : live.reversed()) member.kill();
         site.close();
     }
 }

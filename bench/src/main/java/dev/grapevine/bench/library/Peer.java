@@ -70,10 +70,14 @@ public interface Peer {
     }
 
     /** Returns the number of live members that this one sees, itself included. */
-    int members();
+    default int members() {
+        return NO_MEMBER_LIST;
+    }
 
-    /** Leaves the cluster gracefully. */
-    void leave() throws Exception;
+    /** Leaves the cluster gracefully. Only the suite {@code topics} needs it. */
+    default void leave() throws Exception {
+        throw new UnsupportedOperationException();
+    }
 
     /** Stops without leaving. Returns false if the library cannot do that inside a process. */
     default boolean kill() throws Exception {

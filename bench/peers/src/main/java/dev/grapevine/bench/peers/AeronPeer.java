@@ -46,11 +46,6 @@ public final class AeronPeer implements Peer, Peer.Topic {
     }
 
     @Override
-    public int members() {
-        return NO_MEMBER_LIST;
-    }
-
-    @Override
     public void leave() {
         aeron.close();
     }

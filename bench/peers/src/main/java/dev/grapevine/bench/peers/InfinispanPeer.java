@@ -62,11 +62,6 @@ public final class InfinispanPeer implements Peer {
     }
 
     @Override
-    public void leave() {
-        manager.stop();
-    }
-
-    @Override
     public ReplicatedMap map() {
         AdvancedCache<String, byte[]> cache = cache(CacheMode.REPL_ASYNC);
         AdvancedCache<String, byte[]> withoutResults = cache.withFlags(Flag.IGNORE_RETURN_VALUES);

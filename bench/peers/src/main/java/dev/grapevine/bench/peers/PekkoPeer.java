@@ -37,11 +37,6 @@ public final class PekkoPeer implements Peer {
     }
 
     @Override
-    public void leave() {
-        Cluster.get(system).leave(Cluster.get(system).selfAddress());
-    }
-
-    @Override
     public boolean kill() {
         system.terminate();
         return true;

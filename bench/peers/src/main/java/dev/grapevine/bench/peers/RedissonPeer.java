@@ -29,16 +29,6 @@ public final class RedissonPeer implements Peer {
     }
 
     @Override
-    public int members() {
-        return NO_MEMBER_LIST;
-    }
-
-    @Override
-    public void leave() {
-        client.shutdown();
-    }
-
-    @Override
     public Consumer<String> lockAndUnlock() {
         return name -> {
             RLock lock = client.getLock(name);

@@ -24,9 +24,4 @@ public final class ScalecubePeer implements Peer {
     public int members() {
         return cluster.members().size();
     }
-
-    @Override
-    public void leave() {
-        cluster.shutdown();
-    }
 }
