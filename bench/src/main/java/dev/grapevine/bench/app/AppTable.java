@@ -88,8 +88,9 @@ public final class AppTable {
     }
 
     private double[] ratios(Library library, Workload workload) {
-        List<Library> peers =
-                columns.stream().filter(peer -> !peer.isGrapevine() && workload.runsOn(peer)).toList();
+        List<Library> peers = columns.stream()
+                .filter(peer -> !peer.isGrapevine() && workload.runsOn(peer))
+                .toList();
         return results.ratios(library, peers, workload.scenario(), Figure.OPERATIONS_PER_SECOND);
     }
 }

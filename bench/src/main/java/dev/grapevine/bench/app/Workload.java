@@ -38,20 +38,9 @@ record Workload(String name, Operation operation, int number, int sizeBytes, int
             new Workload("rpc-1-caller", Operation.CALL, 1, 128, 1),
             new Workload("rpc-32-callers", Operation.CALL, 32, 128, 1),
             new Workload("rpc-16KiB", Operation.CALL, 8, 16384, 1),
-            new Workload(
-                    "put-awaited", Operation.PUT_AWAITED, 1, 128, 1),
-            new Workload(
-                    "put-replicated-1",
-                    Operation.PUT_REPLICATED,
-                    1,
-                    128,
-                    1),
-            new Workload(
-                    "put-replicated-32",
-                    Operation.PUT_REPLICATED,
-                    32,
-                    128,
-                    1),
+            new Workload("put-awaited", Operation.PUT_AWAITED, 1, 128, 1),
+            new Workload("put-replicated-1", Operation.PUT_REPLICATED, 1, 128, 1),
+            new Workload("put-replicated-32", Operation.PUT_REPLICATED, 32, 128, 1),
             new Workload("counter", Operation.INCREMENT, 8, 0, 3),
             new Workload("overwrite-128B", Operation.PUT, 1000, 128, 3),
             new Workload("overwrite-4KiB", Operation.PUT, 1000, 4096, 3),

@@ -39,28 +39,23 @@ public final class Cluster implements AutoCloseable {
     private final Site site;
     private long suspicionsOfFormerMembers;
 
-    private Cluster(Suite suite, Library library, Site site, List<String> jvmOptions, Duration timeout) {
-        this.suite = suite;
-        this.library = library;
-        this.site = site;
-        this.jvmOptions = jvmOptions;
-        this.timeout = timeout;
-    }
-
     /**
      * Starts the members one after another, and waits until all see each other.
      *
      * @param timeout of each request, so that a library that hangs cannot hold up the others
      */
-    public static Cluster start(Suite suite, Library library, int count, List<String> jvmOptions, Duration timeout)
+    public Cluster(Suite suite, Library library, int count, List<String> jvmOptions, Duration timeout)
             throws IOException {
-        Cluster cluster = new Cluster(suite, library, new Site(count), jvmOptions, timeout);
+        this.suite = suite;
+        this.library = library;
+        this.jvmOptions = jvmOptions;
+        this.timeout = timeout;
+        site = new Site(count);
         try {
-            while (cluster.size() < count) cluster.add();
-            cluster.askAll(new AwaitMembers(count));
-            return cluster;
+            while (size() < count) add();
+            askAll(new AwaitMembers(count));
         } catch (IOException e) {
-            cluster.close();
+            close();
             throw e;
         }
     }

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** A suite that measures each of several libraries in each of several runs, and reports the medians. */
@@ -30,7 +29,6 @@ public abstract class Comparison extends Suite {
     private final List<Library> offered;
     private final List<Measurement> measurements = new ArrayList<>(); // of the current library and run
     private long suspicions;
-    private @Nullable ChildJvm sharedJvm;
 
     /**
      * @param runs the default of {@code --runs}
@@ -65,12 +63,6 @@ public abstract class Comparison extends Suite {
         return libraries.stream().distinct().toList();
     }
 
-    /** Returns the one JVM of a suite whose runs share it. The first call starts it, and it ends after the last run. */
-    protected final ChildJvm sharedJvm(List<String> options) throws IOException {
-        if (sharedJvm == null) sharedJvm = startJvm("all", libraries(), options);
-        return sharedJvm;
-    }
-
     protected final void record(Measurement measurement) {
         measurements.add(measurement);
         System.err.println("  " + measurement);
@@ -94,7 +86,7 @@ public abstract class Comparison extends Suite {
                 results.runs().add(run(number, library));
                 file().write(results);
             }
-        if (sharedJvm != null) sharedJvm.close();
+        stopSharedJvm();
         boolean meetsGoals = finish(results);
         if (lossPercent != 0) System.err.println(PacketLoss.describe());
         print(tables(results));

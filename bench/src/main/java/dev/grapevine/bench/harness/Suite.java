@@ -26,9 +26,6 @@ public abstract class Suite implements Callable<Integer> {
                     "Record the results in docs/reference/performance, and update the pages that show them. Otherwise they go to bench/target/results, where the logs are.")
     private boolean publishes;
 
-    @Option(names = "--json", description = "Print the results as JSON.")
-    private boolean printsJson;
-
     @Option(
             names = "--jvm-option",
             paramLabel = "OPTION",
@@ -40,6 +37,7 @@ public abstract class Suite implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     private boolean hasPublished;
+    private @Nullable ChildJvm sharedJvm;
 
     /** Checks the options with {@link #require}. */
     protected abstract void validate();
@@ -94,14 +92,25 @@ public abstract class Suite implements Callable<Integer> {
         return new ChildJvm(all, scratch().resolve(process + ".log"));
     }
 
+    /** Returns the JVM that several measurements share, and starts it if it does not run. */
+    protected final ChildJvm sharedJvm(List<Library> libraries, List<String> options) throws IOException {
+        if (sharedJvm == null) sharedJvm = startJvm("all", libraries, options);
+        return sharedJvm;
+    }
+
+    protected final void stopSharedJvm() {
+        if (sharedJvm != null) sharedJvm.close();
+        sharedJvm = null;
+    }
+
     /** Returns the file for the results. Charts go into the same directory. */
     protected final ResultFile file() throws IOException {
         return new ResultFile(publishes ? ResultFile.PUBLISHED : scratch(), spec().name());
     }
 
-    /** Prints this text, or with {@code --json} the file of the results. */
+    /** Prints this text, and where the results are. */
     protected final void print(String text) throws IOException {
-        System.out.print(printsJson ? Files.readString(file().path()) : text);
+        System.out.print(text);
         System.err.println("results are in " + file().directory());
     }
 

@@ -43,44 +43,40 @@ public record Usage(
                 .toList();
     }
 
+    /** Returns the CPU time, the compilers' and the collector's part of it, the bytes allocated, and the sleeps. */
     record OfProcess() implements Request<long[]> {
         @Override
         public long[] run(Worker worker) throws IOException {
-            return ofThisProcess();
-        }
-    }
-
-    /** Returns the CPU time, the compilers' and the collector's part of it, the bytes allocated, and the sleeps. */
-    private static long[] ofThisProcess() throws IOException {
-        long compilerNanos = 0;
-        long collectorNanos = 0;
-        try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
-            for (Path thread : threads.toList()) {
-                try {
-                    String status = Files.readString(thread.resolve("status"));
-                    long nanos = Long.parseLong(
-                            Files.readString(thread.resolve("schedstat")).split(" ", -1)[0]);
-                    if (status.startsWith("Name:\tC1 Comp") || status.startsWith("Name:\tC2 Comp"))
-                        compilerNanos += nanos;
-                    if (status.startsWith("Name:\tG1 ") || status.startsWith("Name:\tGC Thread"))
-                        collectorNanos += nanos;
-                    int at = status.indexOf(SWITCHES) + SWITCHES.length();
-                    SLEEPS_BY_THREAD.put(thread, Long.parseLong(status.substring(at, status.indexOf('\n', at))));
-                } catch (IOException ended) {
-                    // Its CPU time stays in that of the process.
+            long compilerNanos = 0;
+            long collectorNanos = 0;
+            try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
+                for (Path thread : threads.toList()) {
+                    try {
+                        String status = Files.readString(thread.resolve("status"));
+                        long nanos = Long.parseLong(
+                                Files.readString(thread.resolve("schedstat")).split(" ", -1)[0]);
+                        if (status.startsWith("Name:\tC1 Comp") || status.startsWith("Name:\tC2 Comp"))
+                            compilerNanos += nanos;
+                        if (status.startsWith("Name:\tG1 ") || status.startsWith("Name:\tGC Thread"))
+                            collectorNanos += nanos;
+                        int at = status.indexOf(SWITCHES) + SWITCHES.length();
+                        SLEEPS_BY_THREAD.put(thread, Long.parseLong(status.substring(at, status.indexOf('\n', at))));
+                    } catch (IOException ended) {
+                        // Its CPU time stays in that of the process.
+                    }
                 }
             }
+            return new long[] {
+                processCpuNanos(),
+                compilerNanos,
+                collectorNanos,
+                ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes(),
+                SLEEPS_BY_THREAD.values().stream().mapToLong(Long::longValue).sum()
+            };
         }
-        return new long[] {
-            processCpuNanos(),
-            compilerNanos,
-            collectorNanos,
-            ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes(),
-            SLEEPS_BY_THREAD.values().stream().mapToLong(Long::longValue).sum()
-        };
     }
 
-    /** Adds up the results of {@link #ofThisProcess}, and reads the packet counters. */
+    /** Adds up the results of {@link OfProcess}, and reads the packet counters. */
     static Usage of(List<long[]> processes) throws IOException {
         double[] sum = new double[5];
         for (long[] process : processes) for (int i = 0; i < sum.length; i++) sum[i] += process[i];

@@ -2,16 +2,13 @@ package dev.grapevine.bench.membership;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.bench.harness.ChildJvm;
-import dev.grapevine.bench.harness.Comparison;
 import dev.grapevine.bench.harness.Request;
 import dev.grapevine.bench.harness.Usage;
 import dev.grapevine.bench.harness.Worker;
 import dev.grapevine.bench.library.Library;
 import dev.grapevine.bench.library.Placement;
 import dev.grapevine.bench.results.Figure;
-import dev.grapevine.bench.results.Measurement;
 import dev.grapevine.bench.results.Numbers;
-import dev.grapevine.bench.results.Scenario;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,23 +27,15 @@ import picocli.CommandLine.Option;
         name = "cluster",
         description = "Joins, idle cost and the detection of killed processes, in a larger cluster of Grapevine.",
         footer = {"  bench/run cluster", "  bench/run cluster --members 500 --kills 0 --jvm-option=-Xmx1g"})
-public final class ClusterSuite extends Comparison {
+public final class ClusterSuite extends NodesSuite {
     private static final int IP_UDP_BYTES = 28;
+    private static final int IDLE_SECONDS = 20;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-
-    @Option(
-            names = "--members",
-            paramLabel = "N",
-            description = "The size of the cluster. Above 100, add --jvm-option=-Xmx1g.")
-    private int members = 100;
 
     @Option(names = "--kills", paramLabel = "N", description = "How many processes to kill, one after another.")
     private int kills = 5;
 
-    @Option(names = "--idle", paramLabel = "SECONDS", description = "How long to measure the idle cluster.")
-    private int idleSeconds = 20;
-
-    private record Trial(int members, int kills, int idleSeconds) implements Request<Map<Figure, Double>> {
+    private record Trial(int members, int kills) implements Request<Map<Figure, Double>> {
         @Override
         public Map<Figure, Double> run(Worker worker) throws Exception {
             Map<Figure, Double> figures = new EnumMap<>(Figure.class);
@@ -72,7 +61,7 @@ public final class ClusterSuite extends Comparison {
             double bytes = sentBytes(nodes);
             long cpu = Usage.processCpuNanos();
             long start = System.nanoTime();
-            TimeUnit.SECONDS.sleep(idleSeconds);
+            TimeUnit.SECONDS.sleep(IDLE_SECONDS);
             double memberSeconds = (System.nanoTime() - start) / 1e9 * members;
             figures.put(Figure.IDLE_CPU_MILLIS, (Usage.processCpuNanos() - cpu) / 1e6 / memberSeconds);
             figures.put(Figure.IDLE_BYTES, (sentBytes(nodes) - bytes) / memberSeconds);
@@ -122,21 +111,21 @@ public final class ClusterSuite extends Comparison {
     }
 
     public ClusterSuite() {
-        super(1, List.of(Library.GRAPEVINE));
+        super(1);
     }
 
     @Override
     protected void validate() {
-        requireRange("--members", members, 2, 10_000);
+        super.validate();
         requireRange("--kills", kills, 0, 100);
-        requireAtLeast("--idle", idleSeconds, 1);
     }
 
     @Override
     protected void measure(Library library) throws IOException {
-        try (ChildJvm jvm = startJvm("all", List.of(library), Nodes.JVM_OPTIONS)) {
-            Duration timeout = TIMEOUT.multipliedBy(5L + kills).plusSeconds(idleSeconds);
-            record(Measurement.of(Scenario.of(members, 0), jvm.ask(new Trial(members, kills, idleSeconds), timeout)));
+        try {
+            runTrial(new Trial(members, kills), TIMEOUT.multipliedBy(5L + kills).plusSeconds(IDLE_SECONDS));
+        } finally {
+            stopSharedJvm();
         }
     }
 }

@@ -1,19 +1,14 @@
 package dev.grapevine.bench.membership;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.bench.harness.ChildJvm;
-import dev.grapevine.bench.harness.Comparison;
 import dev.grapevine.bench.harness.Request;
 import dev.grapevine.bench.harness.Worker;
 import dev.grapevine.bench.library.Library;
 import dev.grapevine.bench.results.Figure;
-import dev.grapevine.bench.results.Measurement;
 import dev.grapevine.bench.results.Results;
-import dev.grapevine.bench.results.Scenario;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,13 +23,7 @@ import picocli.CommandLine.Option;
             "Fails if there is any. The log has the evidence for each."
         },
         footer = {"  bench/run contention", "  bench/run contention --members 50 --seconds 60"})
-public final class ContentionSuite extends Comparison {
-    @Option(
-            names = "--members",
-            paramLabel = "N",
-            description = "The size of the cluster. Above 100, add --jvm-option=-Xmx1g.")
-    private int members = 100;
-
+public final class ContentionSuite extends NodesSuite {
     @Option(names = "--seconds", paramLabel = "N", description = "How long to keep the cores busy.")
     private int seconds = 600;
 
@@ -60,20 +49,21 @@ public final class ContentionSuite extends Comparison {
     }
 
     public ContentionSuite() {
-        super(1, List.of(Library.GRAPEVINE));
+        super(1);
     }
 
     @Override
     protected void validate() {
-        requireRange("--members", members, 2, 10_000);
+        super.validate();
         requireAtLeast("--seconds", seconds, 1);
     }
 
     @Override
     protected void measure(Library library) throws IOException {
-        try (ChildJvm jvm = startJvm("all", List.of(library), Nodes.JVM_OPTIONS)) {
-            Duration timeout = Duration.ofMinutes(5).plusSeconds(seconds);
-            record(Measurement.of(Scenario.of(members, 0), jvm.ask(new Trial(members, seconds), timeout)));
+        try {
+            runTrial(new Trial(members, seconds), Duration.ofMinutes(5).plusSeconds(seconds));
+        } finally {
+            stopSharedJvm();
         }
     }
 

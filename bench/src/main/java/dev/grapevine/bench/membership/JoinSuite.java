@@ -1,17 +1,12 @@
 package dev.grapevine.bench.membership;
 
-import dev.grapevine.bench.harness.ChildJvm;
-import dev.grapevine.bench.harness.Comparison;
 import dev.grapevine.bench.harness.Request;
 import dev.grapevine.bench.harness.Usage;
 import dev.grapevine.bench.harness.Worker;
 import dev.grapevine.bench.library.Library;
 import dev.grapevine.bench.results.Figure;
-import dev.grapevine.bench.results.Measurement;
-import dev.grapevine.bench.results.Scenario;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -21,13 +16,7 @@ import picocli.CommandLine.Option;
         name = "join",
         description = "Time, CPU and traffic of a join storm, in a cluster of Grapevine.",
         footer = {"  bench/run join", "  bench/run join --members 1000 --loops 2 --jvm-option=-Xmx2g"})
-public final class JoinSuite extends Comparison {
-    @Option(
-            names = "--members",
-            paramLabel = "N",
-            description = "The size of the cluster. Above 100, add --jvm-option=-Xmx1g.")
-    private int members = 100;
-
+public final class JoinSuite extends NodesSuite {
     @Option(names = "--loops", paramLabel = "N", description = "The event loops that the members share.")
     private int loops = 1;
 
@@ -47,18 +36,17 @@ public final class JoinSuite extends Comparison {
     }
 
     public JoinSuite() {
-        super(5, List.of(Library.GRAPEVINE));
+        super(5);
     }
 
     @Override
     protected void validate() {
-        requireRange("--members", members, 2, 10_000);
+        super.validate();
         requireRange("--loops", loops, 1, members);
     }
 
     @Override
     protected void measure(Library library) throws IOException {
-        ChildJvm jvm = sharedJvm(Nodes.JVM_OPTIONS);
-        record(Measurement.of(Scenario.of(members, 0), jvm.ask(new Storm(members, loops), Duration.ofMinutes(10))));
+        runTrial(new Storm(members, loops), Duration.ofMinutes(10));
     }
 }

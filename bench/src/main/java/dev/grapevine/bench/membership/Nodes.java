@@ -14,9 +14,6 @@ import java.util.List;
 
 /** Grapevine nodes in this process that share event loops, so that a small machine can run hundreds. */
 final class Nodes implements AutoCloseable {
-    /** The heap is small, since the JVM would otherwise grow far beyond what 100 nodes need. */
-    static final List<String> JVM_OPTIONS = List.of("-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms8m", "-Xmx64m");
-
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     /** Whether a node starts only when the one before it has joined. */

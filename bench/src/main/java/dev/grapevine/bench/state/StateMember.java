@@ -33,23 +33,23 @@ final class StateMember {
     record Write(long max, long millis) implements Request<Long> {
         @Override
         public Long run(Worker worker) throws Exception {
-Peer.ReplicatedMap map = map(worker);
-int index = worker.placement().index();
-AtomicLong written = worker.once(Write.class, AtomicLong::new);
-        long first = written.get();
-        long end = System.nanoTime() + millis * 1_000_000;
-        AtomicLong left = new AtomicLong(max);
-        Callers.inThreads(map.writers(), () -> {
-            PendingWrites pending = new PendingWrites();
-            while (System.nanoTime() < end && left.decrementAndGet() >= 0) {
-                long number = written.getAndIncrement();
-                byte[] value = new byte[VALUE_BYTES];
-                VALUE.set(value, 0, number);
-                pending.add(map.put(key(index, number), value));
-            }
-            return true;
-        });
-        return written.get() - first;
+            Peer.ReplicatedMap map = map(worker);
+            int index = worker.placement().index();
+            AtomicLong written = worker.once(Write.class, AtomicLong::new);
+            long first = written.get();
+            long end = System.nanoTime() + millis * 1_000_000;
+            AtomicLong left = new AtomicLong(max);
+            Callers.inThreads(map.writers(), () -> {
+                PendingWrites pending = new PendingWrites();
+                while (System.nanoTime() < end && left.decrementAndGet() >= 0) {
+                    long number = written.getAndIncrement();
+                    byte[] value = new byte[VALUE_BYTES];
+                    VALUE.set(value, 0, number);
+                    pending.add(map.put(key(index, number), value));
+                }
+                return true;
+            });
+            return written.get() - first;
         }
     }
 
@@ -59,23 +59,23 @@ AtomicLong written = worker.once(Write.class, AtomicLong::new);
     record Read(long keys, long millis) implements Request<Reads> {
         @Override
         public Reads run(Worker worker) throws Exception {
-Peer.ReplicatedMap map = map(worker);
-        String[] wanted = new String[1 << 16];
-        SplittableRandom random = new SplittableRandom(1);
-        Arrays.setAll(wanted, i -> key(0, random.nextLong(keys)));
-        AtomicLong misses = new AtomicLong();
-        long start = System.nanoTime();
-        long reads = Callers.count(READERS, () -> {
-            long count = 0;
-            int next = new SplittableRandom().nextInt(wanted.length);
-            while (System.nanoTime() - start < millis * 1_000_000) {
-                for (int i = 0; i < READS_PER_CLOCK_READING; i++)
-                    if (map.get(wanted[next++ & wanted.length - 1]) == null) misses.incrementAndGet();
-                count += READS_PER_CLOCK_READING;
-            }
-            return count;
-        });
-        return new Reads(reads, misses.get(), System.nanoTime() - start);
+            Peer.ReplicatedMap map = map(worker);
+            String[] wanted = new String[1 << 16];
+            SplittableRandom random = new SplittableRandom(1);
+            Arrays.setAll(wanted, i -> key(0, random.nextLong(keys)));
+            AtomicLong misses = new AtomicLong();
+            long start = System.nanoTime();
+            long reads = Callers.count(READERS, () -> {
+                long count = 0;
+                int next = new SplittableRandom().nextInt(wanted.length);
+                while (System.nanoTime() - start < millis * 1_000_000) {
+                    for (int i = 0; i < READS_PER_CLOCK_READING; i++)
+                        if (map.get(wanted[next++ & wanted.length - 1]) == null) misses.incrementAndGet();
+                    count += READS_PER_CLOCK_READING;
+                }
+                return count;
+            });
+            return new Reads(reads, misses.get(), System.nanoTime() - start);
         }
     }
 

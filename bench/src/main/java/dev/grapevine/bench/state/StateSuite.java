@@ -27,14 +27,12 @@ public final class StateSuite extends Comparison {
     private static final int MEMBERS = 3;
     private static final Scenario SCENARIO = Scenario.of(MEMBERS, StateMember.VALUE_BYTES);
     private static final List<String> JVM_OPTIONS = Usage.jvmOptions("-Xms1g", "-Xmx1g");
+    private static final int FILL_SECONDS = 24; // at most
     private static final int READ_MILLIS = 700;
     private static final int SYNC_SECONDS = 10;
 
     @Option(names = "--entries", paramLabel = "N", description = "The size of the map, up to 10 million.")
     private long entries = 1_000_000;
-
-    @Option(names = "--fill", paramLabel = "SECONDS", description = "The longest time for filling the map.")
-    private int fillSeconds = 24;
 
     public StateSuite() {
         super(1, List.of(Library.GRAPEVINE, Library.INFINISPAN, Library.HAZELCAST), Library.ENCRYPTED, Library.TLS);
@@ -43,13 +41,12 @@ public final class StateSuite extends Comparison {
     @Override
     protected void validate() {
         requireRange("--entries", entries, 100, 10_000_000);
-        requireAtLeast("--fill", fillSeconds, 1);
     }
 
     @Override
     protected void measure(Library library) throws IOException, InterruptedException {
         try (Cluster cluster =
-                Cluster.start(this, library, MEMBERS, JVM_OPTIONS, Duration.ofSeconds(60L + fillSeconds))) {
+                new Cluster(this, library, MEMBERS, JVM_OPTIONS, Duration.ofSeconds(60 + FILL_SECONDS))) {
             measure(cluster);
             recordSuspicions(cluster);
         }
@@ -74,12 +71,12 @@ public final class StateSuite extends Comparison {
 
     /** Writes nine tenths of the entries, of which the first two are the warm-up. Returns how many were written. */
     private long writeTogether(Cluster cluster, Map<Figure, Double> figures) throws IOException, InterruptedException {
-        long warmUp = Cluster.sum(cluster.askAll(new StateMember.Write(entries / MEMBERS / 5, fillSeconds * 250L)));
+        long warmUp = Cluster.sum(cluster.askAll(new StateMember.Write(entries / MEMBERS / 5, FILL_SECONDS * 250L)));
         await(cluster, 0, warmUp, 5);
         Usage before = cluster.usage();
         long start = System.nanoTime();
         long more = Cluster.sum(
-                cluster.askAll(new StateMember.Write((entries * 9 / 10 - warmUp) / MEMBERS, fillSeconds * 750L)));
+                cluster.askAll(new StateMember.Write((entries * 9 / 10 - warmUp) / MEMBERS, FILL_SECONDS * 750L)));
         double arrived = await(cluster, 0, warmUp + more, 5) - warmUp;
         figures.put(Figure.WRITES_PER_SECOND, arrived * 1e9 / (System.nanoTime() - start));
         Usage used = cluster.usage().since(before);

@@ -1,6 +1,5 @@
 package dev.grapevine.bench.sweep;
 
-import dev.grapevine.bench.harness.ChildJvm;
 import dev.grapevine.bench.harness.Suite;
 import dev.grapevine.bench.library.Library;
 import dev.grapevine.bench.results.Numbers;
@@ -10,7 +9,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,6 +23,7 @@ import picocli.CommandLine.Parameters;
         footer = {"  bench/run sweep", "  bench/run sweep size keys --operations put --data-directory false"})
 public final class SweepSuite extends Suite {
     private static final int JIT_WARM_UP_MILLIS = 3000;
+    private static final int TIMEOUT_SECONDS = 20; // beyond the time that a case should take
     private static final int JVM_START_SECONDS = 30;
 
     /** The page faults of a growing heap would look like cliffs, and so would a JIT compiler that lags behind. */
@@ -50,14 +49,7 @@ public final class SweepSuite extends Suite {
             description = "How long to measure each case, after a warm-up of a third of that.")
     private int measureMillis = 300;
 
-    @Option(
-            names = "--timeout",
-            paramLabel = "SECONDS",
-            description = "How much longer a case may take before it fails.")
-    private int timeoutSeconds = 20;
-
-    private @Nullable ChildJvm worker;
-    /** The labels of the series whose code the worker has compiled. */
+    /** The labels of the series whose code the JVM has compiled. */
     private final Set<String> warm = new HashSet<>();
 
     private List<Series> chosen() {
@@ -75,7 +67,6 @@ public final class SweepSuite extends Suite {
                 "this choice of parameters, operations and data directory leaves nothing to measure");
         require(!publishes() || chosen().equals(Series.all()), "--publish needs the whole sweep");
         requireAtLeast("--measure-ms", measureMillis, 1);
-        requireAtLeast("--timeout", timeoutSeconds, 1);
     }
 
     @Override
@@ -85,7 +76,7 @@ public final class SweepSuite extends Suite {
             System.err.printf("%d of %d: %s%n", curves.size() + 1, chosen().size(), series);
             curves.add(Curve.measure(series, value -> sample(series, value)));
         }
-        stopWorker();
+        stopSharedJvm();
         List<String> problems =
                 curves.stream().flatMap(curve -> curve.problems().stream()).toList();
         SweepResults results = new SweepResults(setup(), Curve.MAX_DROP, problems, curves);
@@ -98,29 +89,24 @@ public final class SweepSuite extends Suite {
     private double sample(Series series, int value) throws IOException {
         long start = System.nanoTime();
         try {
-            if (warm.add(series.label())) run(new Trial(series, series.parameter().usual, JIT_WARM_UP_MILLIS, 1));
+            if (!warm.contains(series.label())) run(new Trial(series, series.parameter().usual, JIT_WARM_UP_MILLIS, 1));
+            warm.add(series.label());
             double perSecond = run(new Trial(series, value, measureMillis / 3, measureMillis));
             System.err.printf(
                     "  %8d %11s/s  took %.1f s%n", value, Numbers.format(perSecond), (System.nanoTime() - start) / 1e9);
             return Numbers.round(perSecond, 4);
         } catch (IOException e) {
             System.err.printf("  %8d failed: %s%n", value, e.getMessage());
-            stopWorker();
+            stopSharedJvm();
+            warm.clear();
             throw e;
         }
     }
 
     private double run(Trial trial) throws IOException {
-        long seconds = (long) timeoutSeconds + Trial.MAX_JIT_SECONDS + (worker == null ? JVM_START_SECONDS : 0);
-        if (worker == null) worker = startJvm("worker", List.of(Library.GRAPEVINE), JVM_OPTIONS);
-        return worker.ask(
-                trial,
-                Duration.ofSeconds(seconds).plusMillis(trial.warmUpMillis()).plusMillis(trial.measureMillis()));
-    }
-
-    private void stopWorker() {
-        if (worker != null) worker.close();
-        worker = null;
-        warm.clear();
+        int seconds = TIMEOUT_SECONDS + Trial.MAX_JIT_SECONDS + (warm.isEmpty() ? JVM_START_SECONDS : 0);
+        Duration timeout =
+                Duration.ofSeconds(seconds).plusMillis(trial.warmUpMillis()).plusMillis(trial.measureMillis());
+        return sharedJvm(List.of(Library.GRAPEVINE), JVM_OPTIONS).ask(trial, timeout);
     }
 }

@@ -89,7 +89,10 @@ final class Figures {
         put(heading, "busiest / mean", times(load.busiest() / load.mean()));
         put(heading, "share that crosses zones", whole(100 * load.crossZoneShare()) + " %");
         if (load.payloadCrossings() != null)
-            put(heading, "zone crossings per topic payload", String.format(Locale.ROOT, "%,.1f", load.payloadCrossings()));
+            put(
+                    heading,
+                    "zone crossings per topic payload",
+                    String.format(Locale.ROOT, "%,.1f", load.payloadCrossings()));
         load.byProtocol().forEach((name, bytes) -> put(heading, "mean without headers: " + name, whole(bytes)));
     }
 

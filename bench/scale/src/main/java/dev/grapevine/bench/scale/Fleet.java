@@ -25,12 +25,11 @@ import java.util.function.ObjIntConsumer;
 @SuppressWarnings("FutureReturnValueIgnored") // the effects of writes are measured on the other members
 final class Fleet implements AutoCloseable {
     private static final String NAME_PREFIX = "node-";
-    static final String RING = "jobs";
+    private static final String RING = "jobs";
     /** The ring of {@link #group}. */
-    static final String GROUP_RING = GroupView.RING_PREFIX + RING;
+    private static final String GROUP_RING = GroupView.RING_PREFIX + RING;
 
     private final Workload workload;
-    private final String ringName;
     private final boolean hasPartialView;
     private final SimulatedCluster cluster;
     private final BitSet ready = new BitSet();
@@ -40,8 +39,7 @@ final class Fleet implements AutoCloseable {
     private final List<IntConsumer> stopListeners = new ArrayList<>();
 
     /** Starts all members at once. No virtual time passes. */
-    Fleet(int size, boolean hasPartialView, Workload workload, String ringName, long seed) {
-        this.ringName = ringName;
+    Fleet(int size, boolean hasPartialView, Workload workload, long seed) {
         this.workload = workload;
         this.hasPartialView = hasPartialView;
         generations = new long[size];
@@ -144,7 +142,9 @@ final class Fleet implements AutoCloseable {
     }
 
     Ring ring(int member) {
-        return node(member).ring(ringName, workload.quorum() ? RingOptions.exclusive(size()) : RingOptions.DEFAULT);
+        return workload.quorum()
+                ? node(member).ring(GROUP_RING, RingOptions.exclusive(size()))
+                : node(member).ring(RING, RingOptions.DEFAULT);
     }
 
     Coordination group(int member) {

@@ -1,6 +1,5 @@
 package dev.grapevine.bench.scale;
 
-import java.util.Objects;
 import dev.grapevine.bench.scale.Measurement.Heap;
 import dev.grapevine.bench.scale.Measurement.Load;
 import dev.grapevine.bench.scale.Measurement.Recovery;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;

@@ -33,11 +33,7 @@ record Measurement(
      * @param falseFailures see {@link Recovery}
      */
     record Steady(
-            Load load,
-            @Nullable Spread health,
-            @Nullable Spread topic,
-            Heap heap,
-            int falseFailures) {}
+            Load load, @Nullable Spread health, @Nullable Spread topic, Heap heap, int falseFailures) {}
 
     /**
      * Bytes sent per second and member, with IP, UDP and TCP headers.

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObjectGraph {
     /** The JDK's containers, whose spare capacity only their fields reveal. {@code jvm.options} opens these packages. */
-    private static final List<String> OPENED = List.of("java.util", "java.util.concurrent", "java.util.concurrent.atomic");
+    private static final List<String> OPENED =
+            List.of("java.util", "java.util.concurrent", "java.util.concurrent.atomic");
 
     private static final String OURS = "dev.grapevine";
     private static final int HEADER_BYTES = 12;

@@ -95,9 +95,6 @@ public final class ScaleCommand implements Callable<Integer> {
                             + " members. Without a value, all of: ${COMPLETION-CANDIDATES}.")
     private @Nullable Set<Feature> features;
 
-    @Option(names = "--quorum", description = "Give the ring a quorum, so that ownership is a lease.")
-    private boolean quorum;
-
     @Option(
             names = "--restarts",
             paramLabel = "N",
@@ -194,16 +191,14 @@ public final class ScaleCommand implements Callable<Integer> {
         output.checkRange("--health-changes", healthChanges, 0, MAX_RATE);
         output.checkRange("--map-writes", mapWrites, 0, MAX_RATE);
         output.checkRange("--messages", messages, 0, MAX_RATE);
-        for (String option : List.of("--without", "--quorum", "--partition", "--partial-view-from"))
+        for (String option : List.of("--without", "--partition", "--partial-view-from"))
             if (features != null && parsed().hasMatchedOption(option))
                 throw output.usageError(option + " does not apply to --features: leave one of them out");
         Set<Part> parts = EnumSet.allOf(Part.class);
         without.forEach(parts::remove);
-        if (quorum && !parts.contains(Part.RING))
-            throw output.usageError("--quorum needs the ring, which --without omits");
         return new Workload(
                 parts,
-                quorum,
+                false,
                 restarts,
                 healthChanges,
                 mapWrites,
@@ -253,18 +248,13 @@ public final class ScaleCommand implements Callable<Integer> {
     private void simulate(int size, Workload workload, Consumer<String> progress) {
         boolean hasPartialView = size >= partialViewFrom;
         try (Fleet fleet = new Fleet(
-                size,
-                hasPartialView,
-                hasPartialView ? workload.forPartialView() : workload,
-                Fleet.RING,
-                output.seed(1))) {
+                size, hasPartialView, hasPartialView ? workload.forPartialView() : workload, output.seed(1))) {
             new FleetRun(fleet, progress).run(measurement -> results.put(size, measurement));
         }
     }
 
     private void simulate(int size, Workload workload, List<Feature> turns, Consumer<String> progress) {
-        String ring = workload.quorum() ? Fleet.GROUP_RING : Fleet.RING;
-        try (Fleet fleet = new Fleet(size, false, workload, ring, output.seed(1))) {
+        try (Fleet fleet = new Fleet(size, false, workload, output.seed(1))) {
             new FleetRun(fleet, progress).run(turns, featureLoads::add);
         }
     }

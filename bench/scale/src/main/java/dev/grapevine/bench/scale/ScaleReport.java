@@ -41,7 +41,7 @@ record ScaleReport(
             Map<Integer, String> problems,
             List<Measurement> sizes,
             List<FeatureLoad> features) {
-        this(command, seed, workload, problems, Target.all(workload, sizes, features), sizes, features);
+        this(command, seed, workload, problems, Target.all(sizes, features), sizes, features);
     }
 
     /**

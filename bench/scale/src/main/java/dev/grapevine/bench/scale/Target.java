@@ -36,10 +36,9 @@ record Target(String target, String measured, @Nullable Boolean met) {
         return met == null ? "not measured" : met ? "met" : "not met";
     }
 
-    static List<Target> all(Workload workload, List<Measurement> sizes, List<FeatureLoad> features) {
+    static List<Target> all(List<Measurement> sizes, List<FeatureLoad> features) {
         List<Target> targets = new ArrayList<>();
         if (!sizes.isEmpty() || features.isEmpty()) targets.addAll(all(sizes));
-        if (workload.quorum()) targets.add(quorumIsFlat(steadyBySize(fullViews(sizes), Steady::load)));
         FeatureLoad.index(features).forEach((feature, results) -> {
             NavigableMap<Integer, Load> loads = new TreeMap<>();
             Map<Integer, Double> failed = new TreeMap<>();
@@ -49,7 +48,8 @@ record Target(String target, String measured, @Nullable Boolean met) {
                     failed.put(members, 100 - 100.0 * result.succeeded() / result.operations());
             });
             targets.add(growth(feature + ": the mean is", loads, Load::mean, 2));
-            if (feature == Feature.QUORUM_RING) targets.add(quorumIsFlat(loads));
+            if (feature == Feature.QUORUM_RING)
+                targets.add(growth(feature + ": the busiest member's load is", loads, Load::busiest, 3));
             if (!failed.isEmpty())
                 targets.add(worst(
                         feature + ": at most 5 % of the operations fail",
@@ -84,10 +84,6 @@ record Target(String target, String measured, @Nullable Boolean met) {
         addFault(targets, "a tenth restarts", sizes, Measurement::restart);
         addFault(targets, "a third is partitioned", sizes, Measurement::partition);
         return targets;
-    }
-
-    private static Target quorumIsFlat(NavigableMap<Integer, Load> loads) {
-        return growth(Feature.QUORUM_RING + ": the busiest member's load is", loads, Load::busiest, 3);
     }
 
     private static Target growth(

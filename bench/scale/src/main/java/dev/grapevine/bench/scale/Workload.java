@@ -83,7 +83,7 @@ record Workload(
     String describe() {
         StringBuilder text = new StringBuilder("Members in " + ZONES + " zones");
         if (has(Part.SERVICES)) text.append(", " + SERVICES_PER_MEMBER + " services each");
-        if (has(Part.RING)) text.append(quorum ? ", one ring with a quorum" : ", one ring");
+        if (has(Part.RING)) text.append(", one ring");
         if (has(Part.TOPIC)) text.append(", one topic with " + PUBLISHERS + " publishers");
         if (has(Part.MAP)) text.append(", one map");
         text.append(". Per minute in the whole cluster: restarts ").append(restartsPerMinute);

@@ -141,9 +141,8 @@ class ScaleCommandTest {
             value = {
                 "--members 100,5          | --members must be within 20 to 60000, not 5",
                 "--duration 1500ms        | --duration must be whole seconds",
-                "--features --quorum      | --quorum does not apply to --features",
-                "--restarts -1            | --restarts must be within",
-                "--quorum --without ring  | --quorum needs the ring"
+                "--features --without map | --without does not apply to --features",
+                "--restarts -1            | --restarts must be within"
             })
     void badOptionsAreNamed(String options, String message) {
         assertThat(run(options)).isEqualTo(2);
