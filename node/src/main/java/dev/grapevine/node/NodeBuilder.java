@@ -1,36 +1,5 @@
 package dev.grapevine.node;
 
-import static dev.grapevine.settings.SettingTable.ADVERTISE;
-import static dev.grapevine.settings.SettingTable.ALLOW_MANAGEMENT_WRITES;
-import static dev.grapevine.settings.SettingTable.ALLOW_PLAINTEXT;
-import static dev.grapevine.settings.SettingTable.BIND;
-import static dev.grapevine.settings.SettingTable.CLUSTER;
-import static dev.grapevine.settings.SettingTable.COLD_START_TIMEOUT;
-import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
-import static dev.grapevine.settings.SettingTable.DISABLE_INSPECTION;
-import static dev.grapevine.settings.SettingTable.DRAIN_TIMEOUT;
-import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
-import static dev.grapevine.settings.SettingTable.ENCRYPTION_MODE;
-import static dev.grapevine.settings.SettingTable.FANOUT;
-import static dev.grapevine.settings.SettingTable.FSYNC_INTERVAL;
-import static dev.grapevine.settings.SettingTable.GOSSIP_INTERVAL;
-import static dev.grapevine.settings.SettingTable.GOSSIP_MODE;
-import static dev.grapevine.settings.SettingTable.HEAP_BYTES;
-import static dev.grapevine.settings.SettingTable.MAX_PACKET_BYTES;
-import static dev.grapevine.settings.SettingTable.PARTIAL_VIEW;
-import static dev.grapevine.settings.SettingTable.PHI_ACCRUAL;
-import static dev.grapevine.settings.SettingTable.PROBE_INTERVAL;
-import static dev.grapevine.settings.SettingTable.PROFILE;
-import static dev.grapevine.settings.SettingTable.REAP_FAILED_AFTER;
-import static dev.grapevine.settings.SettingTable.RECORD;
-import static dev.grapevine.settings.SettingTable.RECORD_MAX_BYTES;
-import static dev.grapevine.settings.SettingTable.SEEDS;
-import static dev.grapevine.settings.SettingTable.STATE_BYTES_PER_SECOND;
-import static dev.grapevine.settings.SettingTable.SUSPICION_TIMEOUT;
-import static dev.grapevine.settings.SettingTable.TAGS;
-import static dev.grapevine.settings.SettingTable.TOPIC_BUFFER_BYTES;
-import static dev.grapevine.settings.SettingTable.TRANSPORT;
-
 import dev.grapevine.Arbiter;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine.Builder;
@@ -72,65 +41,65 @@ public final class NodeBuilder implements Builder, Setting.Target {
 
     @Override
     public Builder cluster(String cluster) {
-        return set(CLUSTER, cluster);
+        return set(SettingTable.CLUSTER, cluster);
     }
 
     @Override
     public Builder profile(Profile profile) {
-        return set(PROFILE, profile);
+        return set(SettingTable.PROFILE, profile);
     }
 
     @Override
     public Builder probeInterval(Duration interval) {
-        return set(PROBE_INTERVAL, interval);
+        return set(SettingTable.PROBE_INTERVAL, interval);
     }
 
     @Override
     public Builder suspicionTimeout(Duration duration) {
-        return set(SUSPICION_TIMEOUT, duration);
+        return set(SettingTable.SUSPICION_TIMEOUT, duration);
     }
 
     @Override
     public Builder phiAccrual(double threshold) {
-        return set(PHI_ACCRUAL, threshold);
+        return set(SettingTable.PHI_ACCRUAL, threshold);
     }
 
     @Override
     public Builder reapFailedAfter(Duration duration) {
-        return set(REAP_FAILED_AFTER, duration);
+        return set(SettingTable.REAP_FAILED_AFTER, duration);
     }
 
     @Override
     public Builder partialView() {
-        return set(PARTIAL_VIEW, true);
+        return set(SettingTable.PARTIAL_VIEW, true);
     }
 
     @Override
     public Builder bind(String address) {
-        return set(BIND, address);
+        return set(SettingTable.BIND, address);
     }
 
     @Override
     public Builder advertise(String address) {
-        return set(ADVERTISE, address);
+        return set(SettingTable.ADVERTISE, address);
     }
 
     @Override
     public Builder transport(TransportMode mode) {
-        return set(TRANSPORT, mode);
+        return set(SettingTable.TRANSPORT, mode);
     }
 
     @Override
     public Builder maxPacketBytes(int bytes) {
-        return set(MAX_PACKET_BYTES, (long) bytes);
+        return set(SettingTable.MAX_PACKET_BYTES, (long) bytes);
     }
 
     @Override
     public Builder seeds(String... seeds) {
         for (String seed : seeds) Objects.requireNonNull(seed, "seeds must not contain null");
         return set(
-                SEEDS,
-                Stream.concat(config.get(SEEDS).stream(), Stream.of(seeds)).toList());
+                SettingTable.SEEDS,
+                Stream.concat(config.get(SettingTable.SEEDS).stream(), Stream.of(seeds)).toList());
     }
 
     @Override
@@ -157,23 +126,23 @@ public final class NodeBuilder implements Builder, Setting.Target {
 
     @Override
     public Builder coldStartTimeout(Duration timeout) {
-        return set(COLD_START_TIMEOUT, timeout);
+        return set(SettingTable.COLD_START_TIMEOUT, timeout);
     }
 
     @Override
     public Builder tags(Map<String, String> tags) {
-        return set(TAGS, new LinkedHashMap<>(tags));
+        return set(SettingTable.TAGS, new LinkedHashMap<>(tags));
     }
 
     @Override
     public Builder encryptionKey(byte[] key) {
         EncryptionKeys.checkLength(key);
-        return set(ENCRYPTION_KEY, Base64.getEncoder().encodeToString(key));
+        return set(SettingTable.ENCRYPTION_KEY, Base64.getEncoder().encodeToString(key));
     }
 
     @Override
     public Builder encryptionKey(String text) {
-        return set(ENCRYPTION_KEY, Objects.requireNonNullElse(text, "")); // as from a variable that is not set
+        return set(SettingTable.ENCRYPTION_KEY, Objects.requireNonNullElse(text, "")); // as from a variable that is not set
     }
 
     @Override
@@ -184,42 +153,42 @@ public final class NodeBuilder implements Builder, Setting.Target {
 
     @Override
     public Builder encryptionMode(EncryptionMode mode) {
-        return set(ENCRYPTION_MODE, mode);
+        return set(SettingTable.ENCRYPTION_MODE, mode);
     }
 
     @Override
     public Builder allowPlaintext() {
-        return set(ALLOW_PLAINTEXT, true);
+        return set(SettingTable.ALLOW_PLAINTEXT, true);
     }
 
     @Override
     public Builder dataDirectory(Path directory) {
-        return set(DATA_DIRECTORY, directory);
+        return set(SettingTable.DATA_DIRECTORY, directory);
     }
 
     @Override
     public Builder fsyncInterval(Duration interval) {
-        return set(FSYNC_INTERVAL, interval);
+        return set(SettingTable.FSYNC_INTERVAL, interval);
     }
 
     @Override
     public Builder drainTimeout(Duration timeout) {
-        return set(DRAIN_TIMEOUT, timeout);
+        return set(SettingTable.DRAIN_TIMEOUT, timeout);
     }
 
     @Override
     public Builder gossipMode(GossipMode mode) {
-        return set(GOSSIP_MODE, mode);
+        return set(SettingTable.GOSSIP_MODE, mode);
     }
 
     @Override
     public Builder fanout(int fanout) {
-        return set(FANOUT, (long) fanout);
+        return set(SettingTable.FANOUT, (long) fanout);
     }
 
     @Override
     public Builder gossipInterval(Duration interval) {
-        return set(GOSSIP_INTERVAL, interval);
+        return set(SettingTable.GOSSIP_INTERVAL, interval);
     }
 
     @Override
@@ -230,38 +199,38 @@ public final class NodeBuilder implements Builder, Setting.Target {
 
     @Override
     public Builder heapBytes(long bytes) {
-        return set(HEAP_BYTES, bytes);
+        return set(SettingTable.HEAP_BYTES, bytes);
     }
 
     @Override
     public Builder topicBufferBytes(long bytes) {
-        return set(TOPIC_BUFFER_BYTES, bytes);
+        return set(SettingTable.TOPIC_BUFFER_BYTES, bytes);
     }
 
     @Override
     public Builder stateBytesPerSecond(long bytes) {
-        return set(STATE_BYTES_PER_SECOND, bytes);
+        return set(SettingTable.STATE_BYTES_PER_SECOND, bytes);
     }
 
     @Override
     public Builder disableInspection() {
-        return set(DISABLE_INSPECTION, true);
+        return set(SettingTable.DISABLE_INSPECTION, true);
     }
 
     @Override
     public Builder allowManagementWrites() {
-        return set(ALLOW_MANAGEMENT_WRITES, true);
+        return set(SettingTable.ALLOW_MANAGEMENT_WRITES, true);
     }
 
     @Override
     public Builder record(Path directory) {
-        return set(RECORD, directory);
+        return set(SettingTable.RECORD, directory);
     }
 
     @Override
     public Builder record(Path directory, long maxBytes) {
-        set(RECORD_MAX_BYTES, maxBytes);
-        return set(RECORD, directory);
+        set(SettingTable.RECORD_MAX_BYTES, maxBytes);
+        return set(SettingTable.RECORD, directory);
     }
 
     @Override

@@ -37,6 +37,12 @@ public final class AgentSuite extends Comparison {
     @Option(names = "--instances", paramLabel = "N", description = "Instances of the service.")
     private int instances = 1_000;
 
+    @Option(names = "--changes", paramLabel = "N", description = "Changes to measure.")
+    private int changes = 10;
+
+    @Option(names = "--gzip", description = "Accept gzip, as Go's client does.")
+    private boolean acceptsGzip;
+
     public AgentSuite() {
         super(1, List.of(Library.CONSUL, Library.GRAPEVINE));
     }
@@ -45,12 +51,13 @@ public final class AgentSuite extends Comparison {
     protected void validate() {
         requireRange("--waiters", waiters, 1, 190);
         requireAtLeast("--instances", instances, 1);
+        requireAtLeast("--changes", changes, 1);
     }
 
     @Override
     protected void measure(Library library) throws IOException, InterruptedException {
-        try (Trial trial = new Trial(command(library))) {
-            record(Measurement.of(SCENARIO, trial.run(instances, waiters)));
+        try (Trial trial = new Trial(command(library), acceptsGzip)) {
+            record(Measurement.of(SCENARIO, trial.run(instances, waiters, changes)));
         } catch (ExecutionException e) {
             throw new IOException("a blocking query has failed: " + e.getCause(), e);
         }

@@ -28,7 +28,6 @@ import org.xbill.DNS.Type;
 
 /** One server on Consul's default ports, and its clients. */
 final class Trial implements AutoCloseable {
-    private static final int CHANGES = 10;
     private static final Duration SETTLE = Duration.ofSeconds(1);
     private static final Duration DNS_INTERVAL = Duration.ofMillis(10);
     private static final String SERVICE = "health/service/web?passing";
@@ -36,18 +35,21 @@ final class Trial implements AutoCloseable {
             {"Name": "web", "ID": "web-%d", "Port": 80, "Check": {"TTL": "1h", "Status": "passing"}}""";
 
     private final Process server;
+    private final boolean acceptsGzip;
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final SimpleResolver resolver =
             new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), 8600));
 
-    Trial(List<String> command) throws IOException {
+    Trial(List<String> command, boolean acceptsGzip) throws IOException {
+        this.acceptsGzip = acceptsGzip;
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD);
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         server = builder.start();
     }
 
-    Map<Figure, Double> run(int instances, int waiters) throws IOException, InterruptedException, ExecutionException {
+    Map<Figure, Double> run(int instances, int waiters, int changes)
+            throws IOException, InterruptedException, ExecutionException {
         awaitStart();
         request("agent/service/register", "{\"Name\": \"db\"}");
         for (int i = 0; i < instances; i++) request("agent/service/register", INSTANCE.formatted(i));
@@ -58,7 +60,7 @@ final class Trial implements AutoCloseable {
         List<Double> busy = new ArrayList<>();
         long waitedNanos = 0;
         Duration cpuBefore = cpu();
-        for (int change = 0; change < CHANGES; change++) {
+        for (int change = 0; change < changes; change++) {
             String query = SERVICE + "&index=" + index;
             List<Future<String>> waiting = Stream.generate(() -> threads.submit(() -> request(query, null)))
                     .limit(waiters)
@@ -74,9 +76,9 @@ final class Trial implements AutoCloseable {
             index = waiting.getLast().get();
         }
         return Map.of(
-                Figure.CHANGE_CPU_MILLIS, cpu().minus(cpuBefore).toMillis() / (double) CHANGES,
+                Figure.CHANGE_CPU_MILLIS, cpu().minus(cpuBefore).toMillis() / (double) changes,
                 Figure.PEAK_MIB, Usage.memoryKib(server.toHandle(), "VmHWM") / 1024,
-                Figure.LAST_WAITER_MILLIS, waitedNanos / 1e6 / CHANGES,
+                Figure.LAST_WAITER_MILLIS, waitedNanos / 1e6 / changes,
                 Figure.DNS_P99_MILLIS, p99(busy),
                 Figure.IDLE_DNS_P99_MILLIS, p99(idle));
     }
@@ -106,6 +108,7 @@ final class Trial implements AutoCloseable {
     private String request(String path, @Nullable String body) throws IOException {
         HttpURLConnection connection = (HttpURLConnection)
                 URI.create("http://127.0.0.1:8500/v1/" + path).toURL().openConnection();
+        if (acceptsGzip) connection.setRequestProperty("Accept-Encoding", "gzip");
         if (body != null) {
             connection.setRequestMethod("PUT");
             connection.setDoOutput(true);

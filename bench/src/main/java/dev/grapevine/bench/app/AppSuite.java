@@ -29,7 +29,6 @@ import picocli.CommandLine.Parameters;
         footer = {"  bench/run app --runs 3", "  bench/run app lock rate-limit --libraries grapevine,hazelcast,redisson"
         })
 public final class AppSuite extends Comparison {
-    private static final int MEASURE_MILLIS = 3000;
     private static final List<Library> LIBRARIES = List.of(
             Library.GRAPEVINE,
             Library.ENCRYPTED,
@@ -47,6 +46,9 @@ public final class AppSuite extends Comparison {
 
     @Option(names = "--warm-up-ms", paramLabel = "MILLIS", description = "The warm-up for each workload.")
     private int warmUpMillis = 5000;
+
+    @Option(names = "--measure-ms", paramLabel = "MILLIS", description = "How long to measure each workload.")
+    private int measureMillis = 3000;
 
     private long marks;
 
@@ -68,6 +70,7 @@ public final class AppSuite extends Comparison {
                 workloads().stream().anyMatch(workload -> libraries().stream().anyMatch(workload::runsOn)),
                 "these libraries offer none of these workloads");
         requireAtLeast("--warm-up-ms", warmUpMillis, 0);
+        requireAtLeast("--measure-ms", measureMillis, 1);
         boolean isWhole = workloads().equals(Workload.DEFAULT) && libraries().containsAll(LIBRARIES);
         require(isWhole || !publishes(), "--publish needs the default workloads and libraries");
     }
@@ -75,11 +78,11 @@ public final class AppSuite extends Comparison {
     /** The workloads share one cluster. After one that fails, the others get a new one. */
     @Override
     protected void measure(Library library) {
-        Duration timeout = Duration.ofMinutes(1).plusMillis(Math.max(warmUpMillis, MEASURE_MILLIS));
+        Duration timeout = Duration.ofMinutes(1).plusMillis(Math.max(warmUpMillis, measureMillis));
         Queue<Workload> remaining = new ArrayDeque<>(workloads());
         remaining.removeIf(workload -> !workload.runsOn(library));
         while (!remaining.isEmpty()) {
-            try (Cluster cluster = new Cluster(this, library, Workload.MEMBERS, List.of("-Xmx2g"), timeout)) {
+            try (Cluster cluster = Cluster.start(this, library, Workload.MEMBERS, List.of("-Xmx2g"), timeout)) {
                 for (; !remaining.isEmpty(); remaining.remove()) record(measure(cluster, remaining.element()));
             } catch (IOException e) {
                 if (remaining.isEmpty()) throw new UncheckedIOException(e);
@@ -93,7 +96,7 @@ public final class AppSuite extends Comparison {
         run(cluster, workload, warmUpMillis);
         double bytes = Usage.loopbackBytes();
         long start = System.nanoTime();
-        double count = run(cluster, workload, MEASURE_MILLIS);
+        double count = run(cluster, workload, measureMillis);
         return Measurement.of(
                 workload.scenario(),
                 Map.of(

@@ -26,6 +26,9 @@ public abstract class Suite implements Callable<Integer> {
                     "Record the results in docs/reference/performance, and update the pages that show them. Otherwise they go to bench/target/results, where the logs are.")
     private boolean publishes;
 
+    @Option(names = "--json", description = "Print the results as JSON.")
+    private boolean printsJson;
+
     @Option(
             names = "--jvm-option",
             paramLabel = "OPTION",
@@ -108,9 +111,9 @@ public abstract class Suite implements Callable<Integer> {
         return new ResultFile(publishes ? ResultFile.PUBLISHED : scratch(), spec().name());
     }
 
-    /** Prints this text, and where the results are. */
+    /** Prints this text, or with {@code --json} the file of the results. */
     protected final void print(String text) throws IOException {
-        System.out.print(text);
+        System.out.print(printsJson ? Files.readString(file().path()) : text);
         System.err.println("results are in " + file().directory());
     }
 

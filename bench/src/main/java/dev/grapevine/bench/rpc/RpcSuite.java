@@ -34,18 +34,24 @@ import picocli.CommandLine.Option;
         footer = {"  bench/run rpc --members 10", "  bench/run rpc --libraries tls,tls_tcp,jgroups_tls"})
 public final class RpcSuite extends Comparison {
     private static final int BYTES = 1024;
-    private static final int CALLERS = 4; // threads on each member
-    private static final int TURN_MILLIS = 500;
     private static final int WARM_UP_TURNS = 3;
-    private static final int WARM_UP_TURN_MILLIS = 2000;
 
     @Option(names = "--members", paramLabel = "N", description = "The size of the cluster, from 2 to 64.")
     private int members = 5;
 
+    @Option(names = "--callers", paramLabel = "N", description = "Calling threads on each member.")
+    private int callers = 4;
+
+    @Option(names = "--warm-up-ms", paramLabel = "MILLIS", description = "The warm-up for each library.")
+    private int warmUpMillis = 6000;
+
+    @Option(names = "--measure-ms", paramLabel = "MILLIS", description = "How long each run takes.")
+    private int measureMillis = 500;
+
     private boolean isFirstRun = true;
 
     /** A library's first turn starts its cluster. */
-    private record Turn(Library library, int members, int millis) implements Request<Map<Figure, Double>> {
+    private record Turn(Library library, int members, int callers, int millis) implements Request<Map<Figure, Double>> {
         @Override
         public Map<Figure, Double> run(Worker worker) throws Exception {
             List<Peer.Rpc> cluster = worker.once(library, this::start);
@@ -54,7 +60,7 @@ public final class RpcSuite extends Comparison {
             long cpu = Usage.processCpuNanos();
             long end = start + TimeUnit.MILLISECONDS.toNanos(millis);
             List<LongStream> parts =
-                    Callers.inThreads(members * CALLERS, () -> call(cluster, threads.getAndIncrement() % members, end));
+                    Callers.inThreads(members * callers, () -> call(cluster, threads.getAndIncrement() % members, end));
             long nanos = System.nanoTime() - start;
             double cpuMicros = (Usage.processCpuNanos() - cpu) / 1e3;
             long[] latencies =
@@ -100,18 +106,25 @@ public final class RpcSuite extends Comparison {
     @Override
     protected void validate() {
         requireRange("--members", members, 2, 64);
+        requireRange("--callers", callers, 1, 256);
+        requireAtLeast("--warm-up-ms", warmUpMillis, 0);
+        requireAtLeast("--measure-ms", measureMillis, 1);
     }
 
     @Override
     protected void measure(Library library) throws IOException {
         if (isFirstRun) {
             isFirstRun = false;
-            for (int i = 0; i < WARM_UP_TURNS; i++) for (Library each : libraries()) turn(each, WARM_UP_TURN_MILLIS);
+            for (int i = 0; i < WARM_UP_TURNS; i++)
+                for (Library each : libraries()) turn(each, warmUpMillis / WARM_UP_TURNS);
         }
-        record(Measurement.of(Scenario.of(members, BYTES), turn(library, TURN_MILLIS)));
+        record(Measurement.of(Scenario.of(members, BYTES), turn(library, measureMillis)));
     }
 
     private Map<Figure, Double> turn(Library library, int millis) throws IOException {
-        return sharedJvm(libraries(), List.of("-Xmx2g")).ask(new Turn(library, members, millis), Duration.ofMinutes(5));
+        return sharedJvm(List.of("-Xmx2g"))
+                .ask(
+                        new Turn(library, members, callers, millis),
+                        Duration.ofMinutes(5).plusMillis(millis));
     }
 }

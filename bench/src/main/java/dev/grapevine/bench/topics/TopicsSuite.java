@@ -30,16 +30,23 @@ import picocli.CommandLine.Option;
         })
 public final class TopicsSuite extends Comparison {
     private static final double WARM_COMPILER_SHARE = 0.1;
-    private static final List<Integer> SIZES = List.of(128, 1024, 65_536);
-
-    /** Messages per second at which latency is measured. All but the smallest cluster get only the first. */
-    private static final List<Integer> RATES = List.of(1000, 10_000, 100_000);
 
     /** Without touching the heap first, the library that allocates less would pay for page faults later. */
     private static final List<String> JVM_OPTIONS = Usage.jvmOptions("-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch");
 
     @Option(names = "--members", split = ",", paramLabel = "N", description = "Cluster sizes, from 2 to 64.")
     private List<Integer> members = List.of(5, 3);
+
+    @Option(names = "--sizes", split = ",", paramLabel = "BYTES", description = "Message sizes, from 16 B to 1 MiB.")
+    private List<Integer> sizes = List.of(128, 1024, 65_536);
+
+    @Option(
+            names = "--rates",
+            split = ",",
+            paramLabel = "N",
+            description =
+                    "Messages per second at which to measure latency. All but the smallest cluster get only the first.")
+    private List<Integer> rates = List.of(1000, 10_000, 100_000);
 
     @Option(names = "--warm-up", paramLabel = "SECONDS", description = "The longest warm-up.")
     private int warmUpSeconds = 24;
@@ -60,13 +67,15 @@ public final class TopicsSuite extends Comparison {
     @Override
     protected void validate() {
         for (int count : members) requireRange("--members", count, 2, 64);
+        for (int size : sizes) requireRange("--sizes", size, 16, 1 << 20);
+        for (int rate : rates) requireAtLeast("--rates", rate, 1);
         requireAtLeast("--warm-up", warmUpSeconds, 0);
     }
 
     @Override
     protected void measure(Library library) throws IOException {
         List<Integer> counts = members.stream().distinct().sorted().toList().reversed();
-        try (Cluster cluster = new Cluster(this, library, counts.getFirst(), JVM_OPTIONS, Duration.ofMinutes(1))) {
+        try (Cluster cluster = Cluster.start(this, library, counts.getFirst(), JVM_OPTIONS, Duration.ofMinutes(1))) {
             cluster.askAll(new TopicMember.Subscribe());
             record(warmUp(cluster));
             for (int count : counts) {
@@ -74,12 +83,12 @@ public final class TopicsSuite extends Comparison {
                     cluster.shrink(count);
                     cluster.ask(0, new TopicMember.Flood(count, 128, 500));
                 }
-                for (int size : SIZES)
+                for (int size : sizes)
                     record(measure(
                             cluster,
                             Scenario.of(count, size),
                             new TopicMember.Flood(count, size, size <= 128 ? 2000 : 1250)));
-                for (int rate : count == counts.getLast() ? RATES : RATES.subList(0, 1))
+                for (int rate : count == counts.getLast() ? rates : rates.subList(0, 1))
                     record(measure(
                             cluster,
                             new Scenario(null, count, TopicMember.PACED_BYTES, rate),
@@ -94,7 +103,7 @@ public final class TopicsSuite extends Comparison {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(warmUpSeconds);
         for (double share = 1; share > WARM_COMPILER_SHARE && System.nanoTime() < end; ) {
             Usage before = cluster.usage();
-            for (int size : SIZES) cluster.ask(0, new TopicMember.Flood(cluster.size(), size, size <= 128 ? 400 : 150));
+            for (int size : sizes) cluster.ask(0, new TopicMember.Flood(cluster.size(), size, size <= 128 ? 400 : 150));
             cluster.ask(0, new TopicMember.Pace(cluster.size(), 5000, 600));
             Usage used = cluster.usage().since(before);
             share = used.compilerNanos() / (used.compilerNanos() + used.cpuNanos());

@@ -13,13 +13,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 
 /** Defines a lazy bean for each rate limit in the properties: {@code logins} is its qualifier, and {@code loginsRateLimiter} its name. */
-final class RateLimiterRegistrar implements ImportBeanDefinitionRegistrar {
-    private final Environment environment;
-
-    RateLimiterRegistrar(Environment environment) {
-        this.environment = environment;
-    }
-
+record RateLimiterRegistrar(Environment environment) implements ImportBeanDefinitionRegistrar {
     @Override
     public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
         CoordinationProperties properties =

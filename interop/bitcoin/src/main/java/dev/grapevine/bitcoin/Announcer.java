@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * regtest, where it relays all the same, a peer's transaction is therefore first offered to a single canary peer, and to the rest once the canary has stayed
  * connected for a second after fetching it.
  */
-final class Announcer {
+record Announcer(BitcoinContext context) {
     private static final long OUTBOUND_MEAN_NANOS = 2 * BitcoinContext.SECOND;
     private static final long INBOUND_MEAN_NANOS = 5 * BitcoinContext.SECOND;
     private static final long GRACE_NANOS = BitcoinContext.SECOND;
@@ -23,12 +23,6 @@ final class Announcer {
             3; // distinct hosts that must reject a source's transactions before it is banned
     private static final long REJECTION_WINDOW_NANOS =
             10 * 60 * BitcoinContext.SECOND; // time window for those rejections
-
-    private final BitcoinContext context;
-
-    Announcer(BitcoinContext context) {
-        this.context = context;
-    }
 
     /** Starts announcing a new mempool entry. */
     void add(Mempool.Entry entry) {

@@ -5,7 +5,7 @@ import dev.grapevine.core.Address;
 import java.util.List;
 
 /** The version handshake and feature negotiation. Other messages are ignored until it completes. */
-final class Handshake {
+record Handshake(BitcoinContext context) {
     static final int PROTOCOL = 70_016;
     static final int SENDHEADERS = 70_012;
     static final int FEEFILTER = 70_013;
@@ -15,12 +15,6 @@ final class Handshake {
     private static final long OUTBOUND_TIMEOUT_NANOS = 10 * BitcoinContext.SECOND;
     private static final long INBOUND_TIMEOUT_NANOS = 60 * BitcoinContext.SECOND;
     private static final Address UNSPECIFIED = new Address(0, 0, 0, true);
-
-    private final BitcoinContext context;
-
-    Handshake(BitcoinContext context) {
-        this.context = context;
-    }
 
     /** Returns the local service bits: NODE_WITNESS, and NODE_NETWORK if all blocks are stored. */
     long services() {

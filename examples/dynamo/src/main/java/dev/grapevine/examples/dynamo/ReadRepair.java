@@ -3,13 +3,7 @@ package dev.grapevine.examples.dynamo;
 import java.util.Map;
 
 /** Brings up to date the homes that a read has shown to be stale, after the client has its answer (section 5). */
-final class ReadRepair {
-    private final Peers peers;
-
-    ReadRepair(Peers peers) {
-        this.peers = peers;
-    }
-
+record ReadRepair(Peers peers) {
     /** Does not wait for the outcome: if a repair fails, anti-entropy makes up for it. */
     void repair(String key, PreferenceList nodes, Map<String, DottedVersionVectorSet> responses) {
         DottedVersionVectorSet latest =

@@ -12,19 +12,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Builds and processes the gossip section of PING, PONG and MEET messages. */
-final class GossipSection {
+record GossipSection(RedisContext context) {
     private static final int MIN_ENTRIES = 3;
     private static final int NODES_PER_ENTRY = 10; // each message covers a tenth of the nodes
     private static final int GOSSIPED_FLAGS =
             Flags.MASTER | Flags.REPLICA | Flags.PFAIL | Flags.FAIL | Flags.MIGRATE_TO | Flags.NOFAILOVER;
     /** Tolerated clock skew for a gossiped pong time. */
     private static final long MAX_SKEW_MILLIS = 500;
-
-    private final RedisContext context;
-
-    GossipSection(RedisContext context) {
-        this.context = context;
-    }
 
     /** Sends a PING, PONG or MEET. */
     void send(Link link, GossipType type) {

@@ -16,16 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Handles incoming bus messages. Unknown senders get a pong, but their messages do not change any state. */
-final class MessageHandler {
+record MessageHandler(RedisContext context) {
     private static final int MAX_MESSAGE_BYTES = 1 << 16; // excluding gossip entries
     private static final int ENTRY_BYTES = 104;
     private static final int MAX_PAYLOAD_BYTES = 1 << 20;
-
-    private final RedisContext context;
-
-    MessageHandler(RedisContext context) {
-        this.context = context;
-    }
 
     void onBytes(long stream, ByteBuffer bytes) {
         Link link = context.links.find(stream);

@@ -4,15 +4,9 @@ import dev.grapevine.redis.bus.Flags;
 import org.jspecify.annotations.Nullable;
 
 /** Replica migration: an orphaned master gets a replica from the master that has the most. */
-final class ReplicaMigration {
+record ReplicaMigration(RedisContext context) {
     private static final long DELAY_MILLIS = 5_000;
     private static final int MIN_REPLICAS = 2; // a master keeps its last replica
-
-    private final RedisContext context;
-
-    ReplicaMigration(RedisContext context) {
-        this.context = context;
-    }
 
     /** Runs once a second. */
     void tick() {
