@@ -3,7 +3,7 @@ package dev.grapevine.agent.http;
 import dev.grapevine.GrapevineException;
 import dev.grapevine.core.Address;
 import dev.grapevine.runtime.CertificateReloader;
-import dev.grapevine.tls.internal.PemSource;
+import dev.grapevine.tls.PemTlsProvider;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
@@ -118,7 +118,8 @@ public final class ApiServer implements AutoCloseable {
     public static @Nullable CertificateReloader certificate(String chain, String key) {
         if (chain.isEmpty() && key.isEmpty()) return null;
         try {
-            PemSource files = new PemSource(null, Path.of(chain), Path.of(key));
+            // No client is asked for a certificate, so any CA will do.
+            PemTlsProvider files = new PemTlsProvider(Path.of(chain), Path.of(chain), Path.of(key));
             return new CertificateReloader("https", "http.certificate", files, any -> null); // only clients can tell
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("http.certificate and http.private-key: " + e.getMessage(), e);

@@ -82,7 +82,7 @@ public final class AppSuite extends Comparison {
         Queue<Workload> remaining = new ArrayDeque<>(workloads());
         remaining.removeIf(workload -> !workload.runsOn(library));
         while (!remaining.isEmpty()) {
-            try (Cluster cluster = Cluster.start(this, library, Workload.MEMBERS, List.of("-Xmx2g"), timeout)) {
+            try (Cluster cluster = new Cluster(this, library, Workload.MEMBERS, List.of("-Xmx2g"), timeout)) {
                 for (; !remaining.isEmpty(); remaining.remove()) record(measure(cluster, remaining.element()));
             } catch (IOException e) {
                 if (remaining.isEmpty()) throw new UncheckedIOException(e);

@@ -122,7 +122,7 @@ public final class RpcSuite extends Comparison {
     }
 
     private Map<Figure, Double> turn(Library library, int millis) throws IOException {
-        return sharedJvm(List.of("-Xmx2g"))
+        return sharedJvm(libraries(), List.of("-Xmx2g"))
                 .ask(
                         new Turn(library, members, callers, millis),
                         Duration.ofMinutes(5).plusMillis(millis));

@@ -75,7 +75,7 @@ public final class TopicsSuite extends Comparison {
     @Override
     protected void measure(Library library) throws IOException {
         List<Integer> counts = members.stream().distinct().sorted().toList().reversed();
-        try (Cluster cluster = Cluster.start(this, library, counts.getFirst(), JVM_OPTIONS, Duration.ofMinutes(1))) {
+        try (Cluster cluster = new Cluster(this, library, counts.getFirst(), JVM_OPTIONS, Duration.ofMinutes(1))) {
             cluster.askAll(new TopicMember.Subscribe());
             record(warmUp(cluster));
             for (int count : counts) {

@@ -12,9 +12,15 @@ import java.util.List;
 import java.util.Map;
 
 /** Starts the HTTP server of a command, with the agent's {@code http} settings from the environment. */
-public record DashboardServer(Map<String, String> environment) {
+public final class DashboardServer {
     private static final String PREFIX = "GRAPEVINE_HTTP_";
     private static final int CONNECTIONS_PER_CLIENT = 200;
+
+    private final Map<String, String> environment;
+
+    public DashboardServer(Map<String, String> environment) {
+        this.environment = environment;
+    }
 
     /** Returns a setting such as {@code TOKEN}; empty if it is not set. */
     public String setting(String name) {

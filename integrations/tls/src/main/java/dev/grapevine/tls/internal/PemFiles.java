@@ -181,7 +181,7 @@ public final class PemFiles {
     }
 
     /** Returns the content of a file. */
-    static byte[] read(Path file) {
+    public static byte[] read(Path file) {
         try {
             return Files.readAllBytes(file);
         } catch (IOException e) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.grapevine.runtime.CertificateReloader;
 import dev.grapevine.runtime.CertificateReloader.Renewal;
+import dev.grapevine.tls.PemTlsProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class PemFilesTest {
 
     private static void assertRejected(Path chain, Path key, String message) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new PemSource(null, chain, key))
+                .isThrownBy(() -> new PemTlsProvider(chain, chain, key))
                 .withMessageContaining(message)
                 .withMessageNotContaining("\n");
         assertThatIllegalArgumentException()
@@ -56,7 +57,7 @@ class PemFilesTest {
         Path key = VECTORS.resolve(kind + "-" + format + ".key");
 
         assertThat(subjects(PemFiles.keyStore(chain, key))).containsExactly("CN=" + kind, "CN=ca");
-        assertThat(new PemSource(null, chain, key).context()).isNotNull();
+        assertThat(new PemTlsProvider(chain, chain, key).context()).isNotNull();
         assertThat(PemFiles.context(VECTORS.resolve("ca.pem"), chain, key)).isNotNull();
     }
 
@@ -118,7 +119,7 @@ class PemFilesTest {
     void aRenewalCountsOnceBothFilesAreWritten() throws Exception {
         Path chain = Files.writeString(directory.resolve("chain"), text("ec.pem"));
         Path key = Files.writeString(directory.resolve("key"), text("ec-sec1.key"));
-        CertificateReloader reloader = new CertificateReloader("a", "it", new PemSource(null, chain, key), any -> null);
+        CertificateReloader reloader = new CertificateReloader("a", "it", new PemTlsProvider(chain, chain, key), any -> null);
         List<Renewal> renewals = new ArrayList<>();
 
         overwriteKeepingTheTime(chain, "rsa.pem");
