@@ -47,9 +47,9 @@ public final class NodeOptions {
     /**
      * Gives a builder all values that are set.
      *
-     * @throws IllegalArgumentException if one is invalid
+     * @throws InvalidSettingException if one is invalid
      */
-    static void apply(Settings settings, Grapevine.Builder builder) {
+    static Grapevine.Builder apply(Settings settings, Grapevine.Builder builder) {
         for (Setting<?> setting : ALL) {
             String name = nameOf(setting);
             if (settings.isEmpty(name) && setting.defaultValue() == null) continue;
@@ -65,11 +65,9 @@ public final class NodeOptions {
                 case LIST -> setting.equals(SEEDS) ? JoinSetting.seeds(settings.getList(name)) : settings.getList(name);
                 case MAP -> settings.getMap(name);
             };
-            naming(() -> {
-                setting.applyTo(builder, value);
-                return builder;
-            });
+            setting.applyTo(builder, value);
         }
+        return builder;
     }
 
     /** Runs a step whose errors name the builder's methods; an operator needs the names of the agent's settings. */

@@ -265,7 +265,7 @@ public final class Settings {
         logLevel();
         logFormat();
         dns();
-        NodeOptions.apply(this, Grapevine.builder("any"));
+        NodeOptions.naming(() -> NodeOptions.apply(this, Grapevine.builder("any")));
         JoinSetting.validate(getList("join"));
         if (!getString("datacenter").matches("[\\w-]{1,63}"))
             throw new IllegalArgumentException("datacenter must be 1 to 63 letters, digits, dashes or underscores");

@@ -99,7 +99,8 @@ public final class NodeBuilder implements Builder, Setting.Target {
         for (String seed : seeds) Objects.requireNonNull(seed, "seeds must not contain null");
         return set(
                 SettingTable.SEEDS,
-                Stream.concat(config.get(SettingTable.SEEDS).stream(), Stream.of(seeds)).toList());
+                Stream.concat(config.get(SettingTable.SEEDS).stream(), Stream.of(seeds))
+                        .toList());
     }
 
     @Override
@@ -142,7 +143,9 @@ public final class NodeBuilder implements Builder, Setting.Target {
 
     @Override
     public Builder encryptionKey(String text) {
-        return set(SettingTable.ENCRYPTION_KEY, Objects.requireNonNullElse(text, "")); // as from a variable that is not set
+        return set(
+                SettingTable.ENCRYPTION_KEY,
+                Objects.requireNonNullElse(text, "")); // as from a variable that is not set
     }
 
     @Override

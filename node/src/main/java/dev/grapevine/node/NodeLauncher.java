@@ -59,14 +59,9 @@ import org.jspecify.annotations.Nullable;
 /** Starts one node: validates its settings, binds its sockets, restores its state and runs its machine. */
 final class NodeLauncher {
     private static final int MAX_INBOUND_STREAMS = 1_100; // above the protocol's own limit
-
-    private static final int MAX_OUTBOUND_STREAMS =
-            128; // the transport's pool, probes, and connections that are closing
-
+    private static final int MAX_OUTBOUND_STREAMS = 128; // the transport's pool, probes, and closing connections
     private static final int MAX_BUFFERED_BYTES = 32 << 20; // the largest message plus the data queued behind it
-
     private static final String VERSION = Version.current();
-
     private static final String GENERATOR = "L64X128MixRandom";
 
     private final NodeConfig config;

@@ -1,5 +1,7 @@
 package dev.grapevine.store;
 
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.runtime.WorkerPool;
 import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
@@ -7,13 +9,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -247,10 +249,19 @@ public final class WriteAheadLog implements AutoCloseable {
         return flush;
     }
 
-    /** Says why changes do not reach the disk: the last write has failed, or the present one exceeds the timeout. */
-    public Optional<String> problem(Duration timeout) {
-        if (writingSinceNanos < System.nanoTime() - timeout.toNanos()) return Optional.of("the disk does not respond");
-        return Optional.ofNullable(failure).map(IOException::toString);
+    /**
+     * Says why changes do not reach the disk: the last write has failed, or the present one has stalled.
+     *
+     * @param atRisk what a crash would lose
+     */
+    public List<Reason> reasons(Path directory, String atRisk) {
+        Object problem =
+                writingSinceNanos < System.nanoTime() - STALL.toNanos() ? "the disk does not respond" : failure;
+        if (problem == null) return List.of();
+        String message = "cannot write to " + directory + " (" + problem + "), so a crash would lose " + atRisk
+                + ": free space or repair the volume";
+        return List.of(new Reason(
+                Kind.DISK_FAILING, List.of(directory.toString()), Instant.EPOCH, message, "df -h " + directory));
     }
 
     // ---- writer thread ----

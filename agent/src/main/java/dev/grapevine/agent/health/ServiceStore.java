@@ -158,13 +158,7 @@ final class ServiceStore implements NodeHealth.Check, AutoCloseable {
     /** Nothing shows which changes a damaged log has lost, so that reason lasts until the operator deletes the copy. */
     @Override
     public List<Reason> reasons() {
-        List<Reason> reasons = new ArrayList<>();
-        log.problem(WriteAheadLog.STALL)
-                .ifPresent(problem -> reasons.add(new Reason(
-                        Kind.DISK_FAILING,
-                        List.of(directory.toString()),
-                        "cannot write to " + directory + " (" + problem
-                                + "), so a crash would lose recent registrations: free space or repair the volume")));
+        List<Reason> reasons = new ArrayList<>(log.reasons(directory, "recent registrations"));
         if (isDamaged)
             reasons.add(new Reason(
                     Kind.SERVICE_NOT_REGISTERED,

@@ -4,7 +4,6 @@ import static dev.grapevine.node.metrics.LocalMeters.sample;
 
 import dev.grapevine.Metric;
 import dev.grapevine.NodeHealth;
-import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
@@ -29,7 +28,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -222,15 +220,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
 
     @Override
     public List<Reason> reasons() {
-        return log.problem(WriteAheadLog.STALL).stream()
-                .map(problem -> new Reason(
-                        Kind.DISK_FAILING,
-                        List.of(directory.toString()),
-                        Instant.EPOCH,
-                        "cannot write to " + directory + " (" + problem
-                                + "), so a crash would lose this node's copy of recent writes: free space or repair the volume",
-                        "df -h " + directory))
-                .toList();
+        return log.reasons(directory, "this node's copy of recent writes");
     }
 
     private void offerSnapshot() {

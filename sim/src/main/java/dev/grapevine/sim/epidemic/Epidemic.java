@@ -39,9 +39,4 @@ public record Epidemic(int nodes, int live, Exchange exchange, int fanout, Clock
     public Epidemic with(LinkReliability other) {
         return new Epidemic(nodes, live, exchange, fanout, clock, other);
     }
-
-    /** Returns a copy with the given number of live nodes. */
-    public Epidemic withLive(int other) {
-        return new Epidemic(nodes, other, exchange, fanout, clock, link);
-    }
 }

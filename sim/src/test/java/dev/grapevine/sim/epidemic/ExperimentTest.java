@@ -16,6 +16,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ExperimentTest {
+    private static Epidemic withLive(Epidemic all, int live) {
+        return new Epidemic(all.nodes(), live, all.exchange(), all.fanout(), all.clock(), all.link());
+    }
+
     private static Summary run(Epidemic epidemic, int runs, int threads) {
         return new Experiment(epidemic, new Dissemination.AntiEntropy(), runs, 7, threads)
                 .run(Experiment.Progress.NONE);
@@ -115,7 +119,7 @@ class ExperimentTest {
     void crashedNodesSlowTheSurvivorsDownAndAreNeverInformed() {
         Epidemic all = Epidemic.of(1 << 19, Exchange.PUSH_PULL, 1);
         Summary healthy = run(all, 4, 2);
-        Summary halved = run(all.withLive(1 << 18), 4, 2);
+        Summary halved = run(withLive(all, 1 << 18), 4, 2);
         assertThat(halved.residue().mean()).isZero();
         assertThat(halved.rounds().mean()).isGreaterThan(healthy.rounds().mean() + 3);
         assertThat(halved.roundsPerRun()).hasSize(4);
@@ -125,7 +129,7 @@ class ExperimentTest {
     @CsvSource({"3, 0", "5, 0.5", "8, 0.9"})
     void aFloodReachesWithinItsComponentOnly(int degree, double crashed) {
         int live = (int) (2000 * (1 - crashed));
-        Epidemic epidemic = Epidemic.of(2000, Exchange.PUSH, 1).withLive(live);
+        Epidemic epidemic = withLive(Epidemic.of(2000, Exchange.PUSH, 1), live);
         Summary summary =
                 new Experiment(epidemic, new Dissemination.Flooding(degree), 10, 1, 2).run(Experiment.Progress.NONE);
         if (crashed == 0) assertThat(summary.residue().mean()).isZero();

@@ -119,7 +119,8 @@ class PemFilesTest {
     void aRenewalCountsOnceBothFilesAreWritten() throws Exception {
         Path chain = Files.writeString(directory.resolve("chain"), text("ec.pem"));
         Path key = Files.writeString(directory.resolve("key"), text("ec-sec1.key"));
-        CertificateReloader reloader = new CertificateReloader("a", "it", new PemTlsProvider(chain, chain, key), any -> null);
+        CertificateReloader reloader =
+                new CertificateReloader("a", "it", new PemTlsProvider(chain, chain, key), any -> null);
         List<Renewal> renewals = new ArrayList<>();
 
         overwriteKeepingTheTime(chain, "rsa.pem");

@@ -11,15 +11,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /** The paper's shopping cart (section 4.4): an "add to cart" is never rejected and never forgotten. */
-final class ShoppingCart {
+record ShoppingCart(LocalCluster cluster) {
     private static final List<String> NAMES = List.of("a", "b", "c", "d", "e");
     private static final String CART = "/keys/cart";
-
-    private final LocalCluster cluster;
-
-    private ShoppingCart(LocalCluster cluster) {
-        this.cluster = cluster;
-    }
 
     public static void main(String[] args) {
         try {
