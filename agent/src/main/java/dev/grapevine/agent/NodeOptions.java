@@ -1,10 +1,5 @@
 package dev.grapevine.agent;
 
-import static dev.grapevine.settings.SettingTable.BIND;
-import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
-import static dev.grapevine.settings.SettingTable.PARTIAL_VIEW;
-import static dev.grapevine.settings.SettingTable.SEEDS;
-
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.grapevine.Grapevine;
@@ -22,19 +17,21 @@ import java.util.stream.Collectors;
 public final class NodeOptions {
     /** All but the partial view, since the catalog needs the full member list. */
     public static final List<Setting<?>> ALL = SettingTable.ALL.stream()
-            .filter(setting -> !setting.equals(PARTIAL_VIEW))
+            .filter(setting -> !setting.equals(SettingTable.PARTIAL_VIEW))
             .toList();
 
     private NodeOptions() {}
 
     /** Returns a setting's name in the agent. {@code join} is Consul's word, and the CLI shares {@code GRAPEVINE_KEY}. */
     public static String nameOf(Setting<?> setting) {
-        return setting.equals(SEEDS) ? "join" : setting.equals(ENCRYPTION_KEY) ? "key" : setting.name();
+        return setting.equals(SettingTable.SEEDS)
+                ? "join"
+                : setting.equals(SettingTable.ENCRYPTION_KEY) ? "key" : setting.name();
     }
 
     /** Returns a setting's default in the agent, as a configuration file has it; an empty string if there is none. */
     public static Object defaultOf(Setting<?> setting) {
-        if (setting.equals(BIND)) return "127.0.0.1"; // an agent needs the well-known port
+        if (setting.equals(SettingTable.BIND)) return "127.0.0.1"; // an agent needs the well-known port
         Object value = Objects.requireNonNullElse(setting.defaultValue(), "");
         return value instanceof Enum || value instanceof Duration ? Setting.format(value) : value;
     }
@@ -62,7 +59,10 @@ public final class NodeOptions {
                 case DURATION -> settings.getDuration(name);
                 case TEXT -> settings.getString(name);
                 case PATH -> Path.of(settings.getString(name));
-                case LIST -> setting.equals(SEEDS) ? JoinSetting.seeds(settings.getList(name)) : settings.getList(name);
+                case LIST ->
+                    setting.equals(SettingTable.SEEDS)
+                            ? JoinSetting.seeds(settings.getList(name))
+                            : settings.getList(name);
                 case MAP -> settings.getMap(name);
             };
             setting.applyTo(builder, value);

@@ -1,14 +1,6 @@
 package dev.grapevine.node;
 
 import static dev.grapevine.node.logging.OperatorLog.LOG;
-import static dev.grapevine.settings.SettingTable.ALLOW_MANAGEMENT_WRITES;
-import static dev.grapevine.settings.SettingTable.CLUSTER;
-import static dev.grapevine.settings.SettingTable.COLD_START_TIMEOUT;
-import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
-import static dev.grapevine.settings.SettingTable.DISABLE_INSPECTION;
-import static dev.grapevine.settings.SettingTable.DRAIN_TIMEOUT;
-import static dev.grapevine.settings.SettingTable.HEAP_BYTES;
-import static dev.grapevine.settings.SettingTable.TRANSPORT;
 
 import dev.grapevine.Aggregate;
 import dev.grapevine.ClusterTimeoutException;
@@ -78,6 +70,7 @@ import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Spans;
 import dev.grapevine.settings.SeedParser;
+import dev.grapevine.settings.SettingTable;
 import dev.grapevine.stack.Arguments;
 import dev.grapevine.stack.NodeEvent.ManagementRequested;
 import dev.grapevine.stack.NodeMachine;
@@ -157,7 +150,7 @@ final class LocalNode implements Grapevine {
         // The features.
         discovery = new SeedDiscovery(
                 config.seedProviders,
-                config.get(COLD_START_TIMEOUT),
+                config.get(SettingTable.COLD_START_TIMEOUT),
                 config.bind().port() == 0 && !binding.isSimulated(),
                 blocking,
                 machine,
@@ -174,7 +167,7 @@ final class LocalNode implements Grapevine {
                 store,
                 config.arbiter == null
                         ? null
-                        : new ArbiterCalls(config.arbiter, config.get(CLUSTER), driver, blocking, meters),
+                        : new ArbiterCalls(config.arbiter, config.get(SettingTable.CLUSTER), driver, blocking, meters),
                 operations);
         rpc = new LocalRpc(driver, members, rings, meters, spans, operations, decodingFailures, bufferBytes);
         PublishBuffer published =
@@ -183,7 +176,8 @@ final class LocalNode implements Grapevine {
         rumors = new Rumors(driver, listeners, decodingFailures);
 
         // Suspending and leaving.
-        suspension = new Suspension(name, config.get(TRANSPORT), config.get(DRAIN_TIMEOUT), driver, resources);
+        suspension = new Suspension(
+                name, config.get(SettingTable.TRANSPORT), config.get(SettingTable.DRAIN_TIMEOUT), driver, resources);
         Extensions extensions = new Extensions(driver);
         gracefulLeave = new GracefulLeave(
                 name,
@@ -194,13 +188,19 @@ final class LocalNode implements Grapevine {
                         .thenCompose(done -> rings.handOff())
                         .thenRun(published::beforeDrain)
                         .thenRun(replica.writes()::stopAccepting),
-                config.get(DRAIN_TIMEOUT),
+                config.get(SettingTable.DRAIN_TIMEOUT),
                 () -> store == null ? machine.state().quotas().collectionCount() : 0);
 
         // What operators see.
         readiness = new Readiness(members, this::services, rpc, discovery);
         health = new HealthMonitor(
-                name, config.get(CLUSTER), driver, router.health(), this::isClosed, readiness::isReady, log);
+                name,
+                config.get(SettingTable.CLUSTER),
+                driver,
+                router.health(),
+                this::isClosed,
+                readiness::isReady,
+                log);
         List.of(operations, rings, listeners, discovery, decodingFailures.recent)
                 .forEach(health::add);
         if (tls != null) health.add(tls);
@@ -219,7 +219,7 @@ final class LocalNode implements Grapevine {
                 extensions::all,
                 keyring(),
                 config.keyringFile(),
-                config.get(ALLOW_MANAGEMENT_WRITES));
+                config.get(SettingTable.ALLOW_MANAGEMENT_WRITES));
         extensionHost = new LocalExtensionHost(
                 extensions,
                 driver,
@@ -229,11 +229,11 @@ final class LocalNode implements Grapevine {
                 rings,
                 router.health(),
                 suspension,
-                config.find(HEAP_BYTES).orElse(binding.heapBytes()),
+                config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes()),
                 config.arbiter != null,
                 !config.seeds().isEmpty() || !config.seedProviders.isEmpty());
-        ManagementHandler requests =
-                new ManagementHandler(driver, management, machine.settings(), !config.get(DISABLE_INSPECTION));
+        ManagementHandler requests = new ManagementHandler(
+                driver, management, machine.settings(), !config.get(SettingTable.DISABLE_INSPECTION));
 
         // What the machine tells the features.
         router.reportOutcomesTo(operations);
@@ -262,7 +262,7 @@ final class LocalNode implements Grapevine {
         setup.accept(this);
         listeners.open(driver);
         discovery.start();
-        if (config.find(DATA_DIRECTORY).isPresent())
+        if (config.find(SettingTable.DATA_DIRECTORY).isPresent())
             LocalServiceRegistry.scheduleRestartCleanup(this::services, driver);
     }
 

@@ -1,19 +1,5 @@
 package dev.grapevine.spring;
 
-import static dev.grapevine.settings.SettingTable.ADVERTISE;
-import static dev.grapevine.settings.SettingTable.ALLOW_PLAINTEXT;
-import static dev.grapevine.settings.SettingTable.BIND;
-import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
-import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
-import static dev.grapevine.settings.SettingTable.ENCRYPTION_MODE;
-import static dev.grapevine.settings.SettingTable.RECORD;
-import static dev.grapevine.settings.SettingTable.RECORD_MAX_BYTES;
-import static dev.grapevine.settings.SettingTable.SEEDS;
-import static dev.grapevine.settings.SettingTable.TLS_ALLOW;
-import static dev.grapevine.settings.SettingTable.TLS_DENY;
-import static dev.grapevine.settings.SettingTable.TLS_DENY_FILE;
-import static dev.grapevine.settings.SettingTable.TLS_MEMBER_NAME;
-
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.runtime.ExtensionHost;
@@ -31,19 +17,19 @@ import org.springframework.core.env.Environment;
 final class NodeFactory {
     /** The settings that lead to the cluster and the files of production, and so do not apply in tests. */
     private static final Set<Setting<?>> PRODUCTION_ONLY = Set.of(
-            BIND,
-            ADVERTISE,
-            SEEDS,
-            ENCRYPTION_KEY,
-            ENCRYPTION_MODE,
-            ALLOW_PLAINTEXT,
-            TLS_ALLOW,
-            TLS_DENY,
-            TLS_DENY_FILE,
-            TLS_MEMBER_NAME,
-            DATA_DIRECTORY,
-            RECORD,
-            RECORD_MAX_BYTES);
+            SettingTable.BIND,
+            SettingTable.ADVERTISE,
+            SettingTable.SEEDS,
+            SettingTable.ENCRYPTION_KEY,
+            SettingTable.ENCRYPTION_MODE,
+            SettingTable.ALLOW_PLAINTEXT,
+            SettingTable.TLS_ALLOW,
+            SettingTable.TLS_DENY,
+            SettingTable.TLS_DENY_FILE,
+            SettingTable.TLS_MEMBER_NAME,
+            SettingTable.DATA_DIRECTORY,
+            SettingTable.RECORD,
+            SettingTable.RECORD_MAX_BYTES);
 
     private final GrapevineProperties properties;
     private final ApplicationContext context;
@@ -71,7 +57,7 @@ final class NodeFactory {
                     settings.find(setting).ifPresent(value -> setting.applyTo(builder, value));
             builder.tags(identity.tags());
             if (!isIsolated) setBeans(builder);
-            else if (settings.find(DATA_DIRECTORY).isPresent()) builder.dataDirectory(test.directory());
+            else if (settings.find(SettingTable.DATA_DIRECTORY).isPresent()) builder.dataDirectory(test.directory());
             group.set(
                     "executor", properties.executor(), bean -> builder.executor(context.getBean(bean, Executor.class)));
             context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
@@ -90,7 +76,7 @@ final class NodeFactory {
         providers.forEach(builder::seedProvider);
         new ArbiterFactory(context)
                 .create(providers.size()
-                        + settings.find(SEEDS).orElse(List.of()).size())
+                        + settings.find(SettingTable.SEEDS).orElse(List.of()).size())
                 .ifPresent(builder::arbiter);
     }
 

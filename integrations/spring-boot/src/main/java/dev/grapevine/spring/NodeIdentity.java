@@ -1,11 +1,7 @@
 package dev.grapevine.spring;
 
-import static dev.grapevine.settings.SettingTable.ADVERTISE;
-import static dev.grapevine.settings.SettingTable.BIND;
-import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
-import static dev.grapevine.settings.SettingTable.TAGS;
-
 import dev.grapevine.runtime.HostName;
+import dev.grapevine.settings.SettingTable;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -27,9 +23,11 @@ record NodeIdentity(GrapevineProperties properties, NodeProperties settings, Env
         if (properties.name() != null) return properties.name();
         String application = environment.getProperty("spring.application.name", "application");
         String host = HostName.find().orElse("host");
-        if (settings.find(DATA_DIRECTORY).isPresent()) return application + "-" + host; // a volume outlives its address
+        if (settings.find(SettingTable.DATA_DIRECTORY).isPresent())
+            return application + "-" + host; // a volume outlives its address
         String prefix = application + "-" + variable("POD_NAME").orElse(host);
-        String place = String.join(" ", prefix, bind(), settings.find(ADVERTISE).orElse("null"), ownAddress());
+        String place = String.join(
+                " ", prefix, bind(), settings.find(SettingTable.ADVERTISE).orElse("null"), ownAddress());
         UUID suffix =
                 hasFixedPort() ? UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8)) : UUID.randomUUID();
         return prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX_CHARS)) + "-"
@@ -37,7 +35,8 @@ record NodeIdentity(GrapevineProperties properties, NodeProperties settings, Env
     }
 
     Map<String, String> tags() {
-        Map<String, String> tags = new LinkedHashMap<>(settings.find(TAGS).orElse(Map.of()));
+        Map<String, String> tags =
+                new LinkedHashMap<>(settings.find(SettingTable.TAGS).orElse(Map.of()));
         variable("NODE_NAME").ifPresent(host -> tags.putIfAbsent("host", host));
         variable("spring.cloud.loadbalancer.zone")
                 .or(() -> variable("NODE_ZONE"))
@@ -51,7 +50,9 @@ record NodeIdentity(GrapevineProperties properties, NodeProperties settings, Env
     }
 
     private String bind() {
-        return settings.find(BIND).or(BIND::defaultText).orElseThrow();
+        return settings.find(SettingTable.BIND)
+                .or(SettingTable.BIND::defaultText)
+                .orElseThrow();
     }
 
     private boolean hasFixedPort() {
