@@ -86,7 +86,7 @@ final class PublicApi {
                 .filter(type -> isReachable(type, types.keySet()))
                 .map(types::get)
                 .collect(Collectors.joining("\n"))
-                .replaceAll("(?m)(?<=^|^  )public |\\bjava\\.([a-z]+\\.)+|;$", "");
+                .replaceAll("(?m)(?<=^|^  )public |\\bsynchronized |\\bjava\\.([a-z]+\\.)+|;$", "");
     }
 
     /** The members of a package-private interface are public in their class files. */

@@ -124,12 +124,7 @@ public final class JoinSetting {
                 default -> {} // the label selector
             }
         });
-        return () -> {
-            if (!options.containsKey("api_server") && System.getenv("KUBERNETES_SERVICE_HOST") == null)
-                throw new IllegalArgumentException(
-                        "not in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set): set api_server");
-            return builder.build();
-        };
+        return builder::build;
     }
 
     private static void checkKeys(Map<String, String> options, List<String> known) {

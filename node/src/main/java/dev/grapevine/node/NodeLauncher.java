@@ -1,17 +1,5 @@
 package dev.grapevine.node;
 
-import static dev.grapevine.settings.SettingTable.ADVERTISE;
-import static dev.grapevine.settings.SettingTable.ALLOW_PLAINTEXT;
-import static dev.grapevine.settings.SettingTable.BIND;
-import static dev.grapevine.settings.SettingTable.CLUSTER;
-import static dev.grapevine.settings.SettingTable.DATA_DIRECTORY;
-import static dev.grapevine.settings.SettingTable.DISABLE_INSPECTION;
-import static dev.grapevine.settings.SettingTable.ENCRYPTION_KEY;
-import static dev.grapevine.settings.SettingTable.ENCRYPTION_MODE;
-import static dev.grapevine.settings.SettingTable.FSYNC_INTERVAL;
-import static dev.grapevine.settings.SettingTable.SEEDS;
-import static dev.grapevine.settings.SettingTable.TAGS;
-
 import dev.grapevine.Grapevine;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.core.Address;
@@ -39,6 +27,7 @@ import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.settings.InvalidSettingException;
 import dev.grapevine.settings.SeedParser;
+import dev.grapevine.settings.SettingTable;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
@@ -72,9 +61,9 @@ final class NodeLauncher {
     NodeLauncher(NodeConfig config) {
         this.config = config;
         config.checkCombinations();
-        advertise = config.find(ADVERTISE).orElse(null);
+        advertise = config.find(SettingTable.ADVERTISE).orElse(null);
         tls = config.tlsWithRules() instanceof TlsOptions options
-                ? new MemberTls(config.name, options, config.get(ENCRYPTION_MODE) != EncryptionMode.ACCEPT)
+                ? new MemberTls(config.name, options, config.get(SettingTable.ENCRYPTION_MODE) != EncryptionMode.ACCEPT)
                 : null;
         transport = config.transport(tls == null ? null : tls.initialAdmission());
     }
@@ -91,9 +80,9 @@ final class NodeLauncher {
             for (String seed : config.seeds())
                 if (config.bind().port() == 0 && !binding.isSimulated() && !SeedParser.hasPort(seed))
                     throw new InvalidSettingException(
-                            SEEDS,
+                            SettingTable.SEEDS,
                             ": seed \"" + seed + "\" needs a port (HOST:PORT), since ",
-                            BIND,
+                            SettingTable.BIND,
                             " has an ephemeral port");
             return run(binding, setup);
         } catch (IOException e) {
@@ -124,22 +113,22 @@ final class NodeLauncher {
         boolean isLocal = advertised.isLoopback() && (lookup == null || lookup.unresolvedName() == null);
         if (config.keys() == null
                 && transport.acceptsPlaintext(false)
-                && !config.get(ALLOW_PLAINTEXT)
+                && !config.get(SettingTable.ALLOW_PLAINTEXT)
                 && !binding.isSimulated()
                 && !(binding.address().isLoopback() && isLocal)) {
             throw new InvalidSettingException(
-                    ENCRYPTION_KEY,
+                    SettingTable.ENCRYPTION_KEY,
                     " is not set: a node on " + (lookup == null || advertise == null ? advertised : advertise)
                             + " needs one, or ",
-                    ALLOW_PLAINTEXT,
+                    SettingTable.ALLOW_PLAINTEXT,
                     " to run unencrypted");
         }
         return binding.adjusted(new NodeSettings(
-                config.get(CLUSTER),
+                config.get(SettingTable.CLUSTER),
                 config.name,
                 store == null ? binding.epochMillis() : store.nextGeneration(binding.epochMillis()),
                 advertised,
-                Tags.of(config.get(TAGS)),
+                Tags.of(config.get(SettingTable.TAGS)),
                 config.keyringFile() instanceof KeyringFile file ? file.load() : config.keys(),
                 binding.entropy(),
                 config.membership(),
@@ -150,8 +139,8 @@ final class NodeLauncher {
     }
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
-        NodeStore store = config.find(DATA_DIRECTORY)
-                .map(directory -> new NodeStore(directory, config.get(FSYNC_INTERVAL)))
+        NodeStore store = config.find(SettingTable.DATA_DIRECTORY)
+                .map(directory -> new NodeStore(directory, config.get(SettingTable.FSYNC_INTERVAL)))
                 .orElse(null);
         Recorder recorder = null;
         Driver driver = null;
@@ -176,7 +165,7 @@ final class NodeLauncher {
             if (logger != null && unresolved != null) logger.info(HealthReasons.unresolved(unresolved));
             driver = binding.run(hosted, driverSettings(), router);
             if (tls != null) tls.watch(driver);
-            if (!config.get(DISABLE_INSPECTION)) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
+            if (!config.get(SettingTable.DISABLE_INSPECTION)) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
             LocalNode node = new LocalNode(config, binding, machine, driver, router, listeners, store, recorder, tls);
             if (lookup != null) lookup.watch(driver.closed(), driver::isSuspended, driver::post);
             else if (advertise == null && binding.addresses().size() > 1)

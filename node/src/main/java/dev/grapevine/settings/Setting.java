@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -34,26 +33,16 @@ public record Setting<T>(
         String meaning) {
     /** How a front end reads a value, and the class that it must make of it. */
     public enum Type {
-        /** A {@link Boolean}. */
-        FLAG,
-        /** A constant of the default value's enum. */
-        CHOICE,
-        /** A {@link Long}. */
-        INTEGER,
-        /** A {@link Long} of bytes, which may be written with a unit. */
-        SIZE,
-        /** A {@link Double}. */
-        NUMBER,
-        /** A {@link Duration}. */
-        DURATION,
-        /** A {@link String}. */
-        TEXT,
-        /** A {@link java.nio.file.Path}. */
-        PATH,
-        /** A {@link List} of strings. */
-        LIST,
-        /** A {@link Map} of strings to strings. */
-        MAP
+        FLAG, // Boolean
+        CHOICE, // a constant of the default value's enum
+        INTEGER, // Long
+        SIZE, // Long, in bytes; it may be written with a unit
+        NUMBER, // Double
+        DURATION, // Duration
+        TEXT, // String
+        PATH, // Path
+        LIST, // List<String>
+        MAP // Map<String, String>
     }
 
     /** What the builder of a node is, besides a {@link Grapevine.Builder}. */

@@ -72,7 +72,7 @@ public final class LocalMeters implements Meters {
             try {
                 listener.onSample(sample);
             } catch (RuntimeException e) {
-                if (listeners.remove(listener)) logFailure(e);
+                remove(listener, e);
             }
         }
     }
@@ -134,6 +134,10 @@ public final class LocalMeters implements Meters {
 
     public static String tag(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
+    }
+
+    private void remove(Listener failed, RuntimeException e) {
+        if (listeners.remove(failed)) logFailure(e);
     }
 
     public synchronized void close() {

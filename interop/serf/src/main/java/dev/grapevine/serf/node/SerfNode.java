@@ -230,8 +230,11 @@ public final class SerfNode implements AutoCloseable {
         return Duration.ofNanos(deadlineNanos - (System.nanoTime() - startNanos));
     }
 
-    private void onEvent(Event machineEvent) {
-        if (!(machineEvent instanceof SerfEvent published)) return; // other events only feed the metrics
+    private void onEvent(Event event) {
+        if (event instanceof SerfEvent published) onSerfEvent(published); // other events only feed the metrics
+    }
+
+    private void onSerfEvent(SerfEvent published) {
         switch (published) {
             case SerfEvent.SnapshotLine(var line) -> {
                 if (snapshot != null) snapshot.add(line);
