@@ -63,6 +63,10 @@ public final class StateStore {
         void onReplaced(StateKey key, Entry before, Entry after);
     }
 
+    StateStore() {
+        this(TombstoneCollector.SPARE_ORIGINS, 0);
+    }
+
     StateStore(int spareOrigins, long hashSecret) {
         visible = new VisibleEntries(hashSecret);
         ids = new IdMap(hashSecret);
