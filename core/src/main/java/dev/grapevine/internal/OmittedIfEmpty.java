@@ -6,8 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a {@code byte[]} component that a recording leaves out while it is empty. Adding one to a command or an event
- * leaves earlier recordings valid.
+ * Marks a {@code byte[]} or {@code Limits} component that a recording leaves out while it is empty. Adding one to a
+ * record leaves earlier recordings valid.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)

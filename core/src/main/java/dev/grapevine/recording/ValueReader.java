@@ -142,7 +142,7 @@ final class ValueReader {
         }
         for (RecordComponent candidate : declared) {
             if (candidate.isAnnotationPresent(OmittedIfEmpty.class))
-                values.putIfAbsent(candidate.getName(), new byte[0]);
+                values.putIfAbsent(candidate.getName(), ValueWriter.emptyValue(candidate));
             if (!values.containsKey(candidate.getName())) throw otherVersion(type, candidate.getName());
         }
         try {

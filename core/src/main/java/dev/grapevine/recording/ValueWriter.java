@@ -1,6 +1,7 @@
 package dev.grapevine.recording;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.OmittedIfEmpty;
 import dev.grapevine.internal.Recordable;
 import dev.grapevine.internal.Secret;
@@ -19,6 +20,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.BiConsumer;
@@ -156,9 +158,13 @@ final class ValueWriter {
     }
 
     private static boolean isOmitted(RecordComponent component, Record from) {
-        return component.isAnnotationPresent(OmittedIfEmpty.class)
-                && get(component, from) instanceof byte[] bytes
-                && bytes.length == 0;
+        if (!component.isAnnotationPresent(OmittedIfEmpty.class)) return false;
+        return Objects.deepEquals(get(component, from), emptyValue(component));
+    }
+
+    /** Returns the value that an {@link OmittedIfEmpty} component has when it is left out. */
+    static Object emptyValue(RecordComponent component) {
+        return component.getType() == Limits.class ? Limits.DEFAULT : new byte[0];
     }
 
     private static RecordComponent[] accessibleComponents(Class<?> type) {

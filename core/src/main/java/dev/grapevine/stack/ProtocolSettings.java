@@ -1,5 +1,7 @@
 package dev.grapevine.stack;
 
+import dev.grapevine.core.Limits;
+import dev.grapevine.internal.OmittedIfEmpty;
 import dev.grapevine.state.StateSettings;
 
 /**
@@ -11,9 +13,15 @@ import dev.grapevine.state.StateSettings;
  * @param historyNanos TTL of rumors, and how long topic publishers are tracked after their messages expire; a day by
  *     default, and must be the same on all nodes
  * @param persistState whether to publish {@link dev.grapevine.state.StateEvent.Persist} events
+ * @param limits the internal limits, also those of membership and rumors; only a simulation shrinks them
  */
 public record ProtocolSettings(
-        long bufferBytes, long topicBufferBytes, long stateBytesPerSecond, long historyNanos, boolean persistState) {
+        long bufferBytes,
+        long topicBufferBytes,
+        long stateBytesPerSecond,
+        long historyNanos,
+        boolean persistState,
+        @OmittedIfEmpty Limits limits) {
     public static final long MIN_TOPIC_BUFFER_BYTES = 2L << 20;
     public static final long MIN_STATE_BYTES_PER_SECOND = 1024;
     private static final long MIN_BUFFER_BYTES = 4L << 20;
@@ -32,32 +40,44 @@ public record ProtocolSettings(
             throw new IllegalArgumentException("stateBytesPerSecond must be at least 1024: " + stateBytesPerSecond);
     }
 
+    /** Creates settings with the default limits. */
+    public ProtocolSettings(
+            long bufferBytes, long topicBufferBytes, long stateBytesPerSecond, long historyNanos, boolean persistState) {
+        this(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persistState, Limits.DEFAULT);
+    }
+
+    /** Returns a copy with different {@link #limits}. */
+    public ProtocolSettings withLimits(Limits shrunk) {
+        return new ProtocolSettings(
+                bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persistState, shrunk);
+    }
+
     /**
      * Returns a copy whose {@link #bufferBytes} are a sixteenth of this heap size, between 4 and 64 MiB, and whose
      * {@link #topicBufferBytes} are half of that.
      */
     public ProtocolSettings forHeap(long heapBytes) {
         long bytes = Math.clamp(heapBytes / 16, MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
-        return new ProtocolSettings(bytes, bytes / 2, stateBytesPerSecond, historyNanos, persistState);
+        return new ProtocolSettings(bytes, bytes / 2, stateBytesPerSecond, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #topicBufferBytes}. */
     public ProtocolSettings withTopicBufferBytes(long bytes) {
-        return new ProtocolSettings(bufferBytes, bytes, stateBytesPerSecond, historyNanos, persistState);
+        return new ProtocolSettings(bufferBytes, bytes, stateBytesPerSecond, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #stateBytesPerSecond}. */
     public ProtocolSettings withStateBytesPerSecond(long bytes) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, bytes, historyNanos, persistState);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, bytes, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #persistState}. */
     public ProtocolSettings withPersistState(boolean persist) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persist);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persist, limits);
     }
 
     /** Returns a copy with a different {@link #historyNanos}. */
     public ProtocolSettings withHistoryNanos(long nanos) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, nanos, persistState);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, nanos, persistState, limits);
     }
 }

@@ -3,6 +3,8 @@ package dev.grapevine.testkit;
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.sim.Host;
@@ -11,10 +13,12 @@ import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.stack.ProtocolSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -181,7 +185,26 @@ public final class SimulatedCluster implements AutoCloseable {
     public void messageHistory(Duration time) {
         if (time.toMinutes() < 1)
             throw new IllegalArgumentException("messageHistory must be at least a minute: " + time);
-        adjustment = node -> node.withProtocols(node.protocols().withHistoryNanos(time.toNanos()));
+        adjust(protocols -> protocols.withHistoryNanos(time.toNanos()));
+    }
+
+    /**
+     * Restarts all nodes with smaller internal limits, so that a short test crosses them. Limits that are not in the map
+     * have their defaults.
+     *
+     * @throws IllegalArgumentException if a value is below {@link Limit#smallest} or above {@link Limit#defaultValue}
+     */
+    public void shrinkLimits(Map<Limit, Integer> values) {
+        Limits limits = new Limits(values);
+        adjust(protocols -> protocols.withLimits(limits));
+    }
+
+    private void adjust(UnaryOperator<ProtocolSettings> change) {
+        UnaryOperator<NodeSettings> earlier = adjustment;
+        adjustment = node -> {
+            NodeSettings adjusted = earlier.apply(node);
+            return adjusted.withProtocols(change.apply(adjusted.protocols()));
+        };
         settings(settings);
     }
 
