@@ -232,6 +232,25 @@ class TopicNetTest {
     }
 
     @Test
+    void aBatchThatANewcomerSkippedIsALossForAnOlderMember() {
+        start(2);
+        net.run(52 * SECOND);
+        net.add(1);
+        net.run(SECOND);
+        // Both are about to expire. Only the first is from before the older members joined.
+        receiveOld(1, MINUTE_MILLIS - 500);
+        receiveOld(2, MINUTE_MILLIS - 3_000);
+        net.run(20 * SECOND);
+
+        assertThat(net.node(2).context.logs.values())
+                .singleElement()
+                .satisfies(log -> assertThat(log.contiguousUpTo()).isEqualTo(2));
+        assertThat(delivered(2)).as("the newcomer has skipped both").isEmpty();
+        assertThat(lost(2)).isEmpty();
+        assertThat(lost(0)).containsExactly("1..2");
+    }
+
+    @Test
     void goneResponsesRightAfterASuspendAreReportedAsLoss() {
         start(3);
         net.suspend(2, 600 * SECOND);
