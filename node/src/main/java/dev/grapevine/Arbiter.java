@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Kubernetes Leases and JDBC.
  *
  * <p>Both methods must be linearizable: a cache or an asynchronous replica can give a key two owners. They may block,
- * and are called concurrently. A call is interrupted after ten seconds. In the testkit they are
- * called in virtual time and must not block. {@link Object#toString} names the arbiter in logs and health.
+ * and are called concurrently. A call is interrupted after ten seconds. In the testkit they block in virtual time,
+ * with {@code cluster.runFor}. {@link Object#toString} names the arbiter in logs and health.
  *
  * <p>A key is {@code CLUSTER/RING}, with any characters. A value is one line of at most 2,000 ASCII characters, and is
  * never written twice.

@@ -11,7 +11,7 @@ import java.util.Objects;
  *
  * <p>A node polls its providers for as long as it runs, each on a thread of its own, so they may block. A call that takes
  * more than ten seconds is interrupted and counts as failed; the next one may start before it has returned. In the
- * testkit, providers are called in virtual time and must not block. {@link Object#toString} names the provider in logs.
+ * testkit, providers block in virtual time, with {@code cluster.runFor}. {@link Object#toString} names the provider in logs.
  */
 @FunctionalInterface
 public interface SeedProvider {

@@ -135,7 +135,7 @@ final class LocalNode implements Grapevine {
         this.driver = driver;
         this.listeners = listeners;
         Logger log = binding.isSimulated() ? NOPLogger.NOP_LOGGER : LOG;
-        BlockingCalls blocking = new BlockingCalls(name, binding.isSimulated());
+        BlockingCalls blocking = new BlockingCalls(name, driver, binding.isSimulated());
         Spans spans = new Spans(name, driver, config.tracing);
         FailingOperations operations = new FailingOperations(driver::machineNanos);
         long bufferBytes = machine.settings().protocols().bufferBytes();

@@ -147,6 +147,11 @@ public interface Driver extends AutoCloseable {
      */
     boolean await(BooleanSupplier condition, Duration timeout) throws InterruptedException;
 
+    /** Blocks for a future that the machine completes, but that is not a {@link #promise}. */
+    default <T> T join(CompletableFuture<T> future) {
+        return future.join();
+    }
+
     /** Wraps the future of external work, such as a disk write, so that it behaves like those of {@link #command}. */
     <T> CompletableFuture<T> adopt(CompletableFuture<T> external);
 

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -14,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 public final class Host {
     /**
      * An input queued while the machine is paused, blocked or busy. A datagram holds its pooled packet until it is
-     * handled.
+     * handled, and a command is not built until then.
      */
-    record QueuedInput(Input input, @Nullable Packet packet) {}
+    record QueuedInput(Supplier<Input> input, @Nullable Packet packet) {}
 
     /** The state of a host's machine. */
     public enum State {
@@ -40,6 +41,7 @@ public final class Host {
     final Disk disk = new Disk();
     final Traffic traffic = new Traffic();
     final ArrayDeque<QueuedInput> backlog = new ArrayDeque<>();
+    final ArrayDeque<Runnable> overdueTimers = new ArrayDeque<>(); // until the pause ends
     final ArrayDeque<Packet> blockedOutbound = new ArrayDeque<>();
     final ArrayDeque<Packet> blockedInbound = new ArrayDeque<>();
     final Map<Long, TcpEndpoint> streams = new HashMap<>(); // looked up by id; iterated only in the order of ids

@@ -82,6 +82,7 @@ final class MachineDriver {
         host.tickQueued = false;
         for (Host.QueuedInput queued; (queued = host.backlog.poll()) != null; ) release(queued.packet());
         host.backlogBytes = 0;
+        releaseTimers(host);
         for (Packet blocked; (blocked = host.blockedInbound.poll()) != null; ) release(blocked);
         for (Packet blocked; (blocked = host.blockedOutbound.poll()) != null; ) release(blocked);
         simulation.tcp().abandon(host, state == Host.State.CRASHED);
@@ -109,6 +110,7 @@ final class MachineDriver {
             host.wallClockDueNanos = 0;
         }
         host.suspended = false;
+        releaseTimers(host);
         long dueNanos =
                 Math.max(host.pausedAtNanos, host.clock.simNanos(machineOf(host).nextDeadlineNanos()));
         long pausedNanos = host.clock.localNanos(now) - host.clock.localNanos(Math.min(now, dueNanos));
@@ -119,6 +121,31 @@ final class MachineDriver {
             while (host.state == Host.State.RUNNING && !host.backlog.isEmpty()) runNextQueued(host);
         }
         scheduleTick(host);
+    }
+
+    // Timers of the process around the machine.
+
+    void setTimer(Host host, long delayNanos, Runnable action) {
+        long localNanos = host.suspended ? host.pausedAtLocalNanos : host.clock.localNanos(simulation.nowNanos());
+        scheduleTimer(host, host.epoch, localNanos + Math.min(delayNanos, Long.MAX_VALUE - localNanos), action);
+    }
+
+    private void scheduleTimer(Host host, int epoch, long dueLocalNanos, Runnable action) {
+        long atNanos = Math.max(simulation.nowNanos(), host.clock.simNanos(dueLocalNanos));
+        if (atNanos < Long.MAX_VALUE) simulation.schedule(atNanos, () -> onTimer(host, epoch, dueLocalNanos, action));
+    }
+
+    private void onTimer(Host host, int epoch, long dueLocalNanos, Runnable action) {
+        if (host.epoch != epoch) action.run();
+        else if (host.state == Host.State.PAUSED)
+            host.overdueTimers.add(() -> onTimer(host, epoch, dueLocalNanos, action));
+        else if (host.clock.localNanos(simulation.nowNanos()) >= dueLocalNanos) action.run();
+        else scheduleTimer(host, epoch, dueLocalNanos, action); // the clock has stood still or slowed down
+    }
+
+    private void releaseTimers(Host host) {
+        for (Runnable timer; (timer = host.overdueTimers.poll()) != null; )
+            simulation.schedule(simulation.nowNanos(), timer);
     }
 
     // Inputs.
@@ -140,16 +167,21 @@ final class MachineDriver {
             return;
         }
         pendingCommands.put(id, new PendingCommand(host, reply));
-        deliver(host, new Input.CommandReceived(id, command.get()), null);
+        if (isIdle(host)) deliver(host, new Input.CommandReceived(id, command.get()), null);
+        else addToBacklog(host, new Host.QueuedInput(() -> new Input.CommandReceived(id, command.get()), null));
+    }
+
+    private boolean isIdle(Host host) {
+        return host.state == Host.State.RUNNING
+                && host.backlog.isEmpty()
+                && simulation.nowNanos() >= host.busyUntilNanos;
     }
 
     /** Delivers an input now, or queues it if the machine is paused or busy. */
     void deliver(Host host, Input input, @Nullable Packet packet) {
         if (!host.isUp()) {
             release(packet);
-        } else if (host.state == Host.State.RUNNING
-                && host.backlog.isEmpty()
-                && simulation.nowNanos() >= host.busyUntilNanos) {
+        } else if (isIdle(host)) {
             run(host, input, packet);
             scheduleTick(host);
         } else {
@@ -202,7 +234,11 @@ final class MachineDriver {
             }
             host.backlogBytes += bytes;
         }
-        host.backlog.add(new Host.QueuedInput(input, packet));
+        addToBacklog(host, new Host.QueuedInput(() -> input, packet));
+    }
+
+    private void addToBacklog(Host host, Host.QueuedInput queued) {
+        host.backlog.add(queued);
         if (host.state == Host.State.RUNNING) scheduleWork(host);
     }
 
@@ -218,8 +254,9 @@ final class MachineDriver {
         Host.QueuedInput queued = host.backlog.removeFirst();
         Packet packet = queued.packet();
         if (packet != null) host.backlogBytes -= packet.sizeBytes + PACKET_OVERHEAD_BYTES;
-        if (queued.input() instanceof Input.Tick) host.tickQueued = false;
-        run(host, queued.input(), packet);
+        Input input = queued.input().get();
+        if (input instanceof Input.Tick) host.tickQueued = false;
+        run(host, input, packet);
     }
 
     private void run(Host host, Input input, @Nullable Packet packet) {

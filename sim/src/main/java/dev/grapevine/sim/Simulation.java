@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator.SplittableGenerator;
@@ -157,6 +158,14 @@ public final class Simulation {
     /** Schedules an action, such as a fault or a check, after {@code delay}. */
     public void after(Duration delay, Runnable action) {
         at(nowNanos + delay.toNanos(), action);
+    }
+
+    /**
+     * Sets a timer of a host's present process. It follows the host's monotonic clock, and waits for the end of a pause. It
+     * also fires if the process has ended meanwhile.
+     */
+    public void after(Host host, Duration delay, Runnable action) {
+        driver.setTimer(host, Math.max(0, TimeUnit.NANOSECONDS.convert(delay)), action);
     }
 
     /**

@@ -170,7 +170,7 @@ public final class SimulatedCluster implements AutoCloseable {
         settings(settings);
     }
 
-    /** Restarts all nodes with this provider instead of seeds. It is polled in virtual time, and must not block. */
+    /** Restarts all nodes with this provider instead of seeds. It may block in virtual time, as in {@link #runFor}. */
     public void seedProvider(SeedProvider provider) {
         seedProvider = Optional.of(provider);
         settings(settings);
@@ -267,7 +267,11 @@ public final class SimulatedCluster implements AutoCloseable {
         return Duration.ofNanos(simulation.nowNanos());
     }
 
-    /** Advances virtual time. */
+    /**
+     * Advances virtual time. In a callback of a node, this is a sleep of that process, on its own clock.
+     *
+     * @throws IllegalStateException if the thread is interrupted, which it then stays
+     */
     public void runFor(Duration time) {
         this.time.advance(time);
     }
@@ -302,13 +306,24 @@ public final class SimulatedCluster implements AutoCloseable {
      * CompletableFuture#allOf}, whose own {@code join()} would block forever in real time.
      */
     public <T> T await(CompletableFuture<T> future) {
-        time.await(future::isDone);
+        time.await(future);
         return future.join();
     }
 
     /** Schedules an action in virtual time. The action may wait. */
     public void after(Duration delay, Runnable action) {
         time.after(delay, null, "an action of the test", action);
+    }
+
+    /**
+     * Schedules an action as code of a node's present process: it does not run during a pause, and never after a crash. The
+     * delay passes on that node's clock. The action may wait. Does nothing if the node is down.
+     */
+    public void after(int index, Duration delay, Runnable action) {
+        checkIndex(index);
+        VirtualDriver process = hosts.get(index).driver();
+        if (process != null && !process.closed().isDone())
+            time.after(delay, process, "an action on " + node(index).name(), action);
     }
 
     // ---- assertions ----
@@ -362,7 +377,10 @@ public final class SimulatedCluster implements AutoCloseable {
         boot(index);
     }
 
-    /** Freezes a node's process, like SIGSTOP, until {@link #resume}. */
+    /**
+     * Freezes a node's process, like SIGSTOP, until {@link #resume}. None of its callbacks and timers run meanwhile, and its
+     * futures do not complete. The test can still read its state.
+     */
     public void pause(int index) {
         if (fault("pauses", index)) simulation.pause(hosts.get(index).host());
     }

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the machine of one process in a simulation. */
 final class VirtualDriver implements Driver, VirtualTime.Process {
+    private static final Duration NEVER = Duration.ofDays(36_500); // short enough not to overflow
+
     private final Simulation simulation;
     private final VirtualTime time;
     private final Host host;
@@ -122,7 +124,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     public CompletableFuture<Object> commandLazily(Supplier<Command> command) {
 
         time.check();
-        CompletableFuture<Object> future = new VirtualFuture<>(time);
+        CompletableFuture<Object> future = new VirtualFuture<>(time, this);
         if (stopped) {
             future.completeExceptionally(closedError());
             return future;
@@ -145,7 +147,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
 
     @Override
     public <T> CompletableFuture<T> acknowledge(T result) {
-        CompletableFuture<Object> future = new VirtualFuture<>(time);
+        CompletableFuture<Object> future = new VirtualFuture<>(time, this);
         pending.add(future);
         time.after(Duration.ZERO, this, "a dependent stage of a future", () -> {
             pending.remove(future);
@@ -209,11 +211,17 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         return held[0];
     }
 
+    @Override
+    public <T> T join(CompletableFuture<T> future) {
+        time.await(future);
+        return future.join();
+    }
+
     /** Freezes virtual time until the external future completes, so that the run does not depend on its duration. */
     @Override
     public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
         time.check();
-        CompletableFuture<T> wrapped = new VirtualFuture<>(time);
+        CompletableFuture<T> wrapped = new VirtualFuture<>(time, this);
         external.handle((result, error) ->
                         error == null ? wrapped.complete(result) : wrapped.completeExceptionally(error))
                 .join();
@@ -233,12 +241,12 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
 
     @Override
     public <T> CompletableFuture<T> promise() {
-        return new VirtualFuture<>(time);
+        return new VirtualFuture<>(time, this);
     }
 
     @Override
     public <T> CompletableFuture<T> resourcePromise() {
-        return new VirtualFuture<>(time, true);
+        return new VirtualFuture<>(time, this, true);
     }
 
     @Override
@@ -271,6 +279,18 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     /** Marks the process as crashed: its callbacks neither start nor resume. */
     void markCrashed() {
         crashed = true;
+        time.onCrash(this);
+    }
+
+    @Override
+    public boolean isPaused() {
+        return !stopped && host.state() == Host.State.PAUSED;
+    }
+
+    @Override
+    public void setTimer(Duration delay, Runnable action) {
+        if (!stopped) simulation.after(host, delay, action);
+        else simulation.after(delay.compareTo(NEVER) < 0 ? delay : NEVER, action); // the host may run a later process
     }
 
     @Override

@@ -7,24 +7,29 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A future whose blocking methods advance virtual time. Dependent futures behave the same way. */
+/**
+ * A future of a process. Its blocking methods advance virtual time, and its timeouts are timers of that process. Dependent
+ * futures behave the same way.
+ */
 final class VirtualFuture<T> extends CompletableFuture<T> {
     private final VirtualTime time;
+    private final VirtualTime.Process process;
     private final boolean isResource;
 
-    VirtualFuture(VirtualTime time) {
-        this(time, false);
+    VirtualFuture(VirtualTime time, VirtualTime.Process process) {
+        this(time, process, false);
     }
 
     /** @param isResource whether a wait that ends early cancels it */
-    VirtualFuture(VirtualTime time, boolean isResource) {
+    VirtualFuture(VirtualTime time, VirtualTime.Process process, boolean isResource) {
+        this.process = process;
         this.time = time;
         this.isResource = isResource;
     }
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return new VirtualFuture<>(time);
+        return new VirtualFuture<>(time, process);
     }
 
     @Override
@@ -34,20 +39,20 @@ final class VirtualFuture<T> extends CompletableFuture<T> {
 
     @Override
     public T join() {
-        if (!isDone()) await(() -> time.await(this::isDone));
+        if (!isDone()) await(() -> time.await(this));
         return super.join();
     }
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
-        if (!isDone()) await(() -> time.await(this::isDone));
+        if (!isDone()) await(() -> time.await(this));
         return super.get();
     }
 
     @Override
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
         Duration limit = Duration.of(timeout, unit.toChronoUnit());
-        if (!isDone() && !await(() -> time.await(this::isDone, limit)))
+        if (!isDone() && !await(() -> time.await(this, limit)))
             throw new TimeoutException("timed out after " + limit.toMillis() + " ms of virtual time");
         return super.get();
     }
@@ -63,8 +68,7 @@ final class VirtualFuture<T> extends CompletableFuture<T> {
     }
 
     private CompletableFuture<T> schedule(long timeout, TimeUnit unit, Runnable action) {
-        if (!isDone())
-            time.after(Duration.of(timeout, unit.toChronoUnit()), null, "a dependent stage of a future", action);
+        if (!isDone()) time.completeAfter(Duration.of(timeout, unit.toChronoUnit()), process, action);
         return this;
     }
 

@@ -3,7 +3,10 @@ package dev.grapevine.testkit;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
@@ -16,10 +19,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cooperative scheduler that runs one thread at a time, which makes runs deterministic. A thread that blocks passes
  * control to a pool thread, which steps the simulation until some thread's wait ends. Callbacks run on that pool
- * thread, so a callback that does not block needs no context switch.
+ * thread, so a callback that does not block needs no context switch. Only waits for a condition cost time at each step;
+ * a callback that sleeps or waits for a future costs none.
  */
 final class VirtualTime {
-    /** The timeout for waits that specify none. */
+    /** The timeout for the waits of the test that specify none. A callback may wait for ever. */
     private static final Duration DEFAULT_TIMEOUT = Duration.ofHours(1);
 
     private static final ExecutorService THREADS = new ThreadPoolExecutor(
@@ -34,6 +38,30 @@ final class VirtualTime {
     interface Process {
         /** Returns whether the process has crashed, after which none of its code runs. */
         boolean hasCrashed();
+
+        /** Returns whether the process is paused, during which none of its code runs. */
+        boolean isPaused();
+
+        /** Runs an action after a delay on the clock of the process, but not during a pause. */
+        void setTimer(Duration delay, Runnable action);
+    }
+
+    /** Owns the actions that the test schedules. */
+    private record TestActions(Simulation simulation) implements Process {
+        @Override
+        public boolean hasCrashed() {
+            return false;
+        }
+
+        @Override
+        public boolean isPaused() {
+            return false;
+        }
+
+        @Override
+        public void setTimer(Duration delay, Runnable action) {
+            simulation.at(deadlineNanos(simulation, delay), action);
+        }
     }
 
     /** Unwinds the callbacks of a crashed process. */
@@ -46,12 +74,17 @@ final class VirtualTime {
     }
 
     private static final class Wait {
+        final long sequence;
         final BooleanSupplier condition;
-        final long untilNanos;
+        final boolean isPolled; // otherwise whatever can end it wakes it
         final @Nullable Process process;
         final Thread thread = Thread.currentThread();
         final Semaphore turn = new Semaphore(0);
+        long untilNanos = Long.MAX_VALUE; // only for the test, since a process has a clock of its own
+        boolean hasTimedOut;
+        boolean isAwake;
         boolean isEvaluating;
+        boolean isAbandoned;
         boolean holds;
         volatile boolean interrupted;
 
@@ -59,22 +92,27 @@ final class VirtualTime {
         @Nullable
         Throwable failure;
 
-        Wait(BooleanSupplier condition, long untilNanos, @Nullable Process process) {
+        Wait(long sequence, BooleanSupplier condition, boolean isPolled, @Nullable Process process) {
+            this.sequence = sequence;
             this.condition = condition;
-            this.untilNanos = untilNanos;
+            this.isPolled = isPolled || process == null; // the test's wait also ends if a callback fails
             this.process = process;
         }
     }
 
     private final Simulation simulation;
-    private final List<Wait> waits = new ArrayList<>();
+    private final Process testActions;
+    private final Set<Wait> waits = new LinkedHashSet<>();
+    private final List<Wait> awake = new ArrayList<>(); // those to look at after the next step, oldest first
     private volatile Thread running = Thread.currentThread();
     private @Nullable Process currentProcess; // the process whose callback runs; null for the test
     private @Nullable Throwable failure; // thrown by a callback or machine; rethrown in the test
+    private long nextSequence;
     private boolean closed;
 
     VirtualTime(Simulation simulation) {
         this.simulation = simulation;
+        this.testActions = new TestActions(simulation);
     }
 
     /** Rejects calls from threads outside the simulation. */
@@ -89,7 +127,7 @@ final class VirtualTime {
 
     /** Advances virtual time. */
     void advance(Duration time) {
-        await(() -> false, time);
+        block(newWait(() -> false, false), time);
     }
 
     /**
@@ -98,11 +136,66 @@ final class VirtualTime {
      * @return false on timeout
      */
     boolean await(BooleanSupplier condition, Duration limit) {
+        Wait wait = newWait(condition, true);
+        return condition.getAsBoolean() || block(wait, limit);
+    }
+
+    /**
+     * Advances virtual time until a future is done.
+     *
+     * @param limit null for none
+     * @return false on timeout
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // waking does not throw
+    boolean await(CompletableFuture<?> future, @Nullable Duration limit) {
+        Wait wait = newWait(future::isDone, false);
+        if (future.isDone()) return true;
+        if (!wait.isPolled) future.whenComplete((result, error) -> wake(wait));
+        return block(wait, limit);
+    }
+
+    /** Advances virtual time until a future is done. For the test itself, it throws after an hour. */
+    void await(CompletableFuture<?> future) {
+        if (!await(future, currentProcess == null ? DEFAULT_TIMEOUT : null))
+            throw new IllegalStateException("timed out after an hour of virtual time");
+    }
+
+    private Wait newWait(BooleanSupplier condition, boolean isPolled) {
         check();
-        if (condition.getAsBoolean()) return true;
-        Wait wait = new Wait(condition, simulation.nowNanos() + limit.toNanos(), currentProcess);
+        return new Wait(nextSequence++, condition, isPolled, currentProcess);
+    }
+
+    private static long deadlineNanos(Simulation simulation, Duration delay) {
+        long nowNanos = simulation.nowNanos();
+        return nowNanos + Math.min(TimeUnit.NANOSECONDS.convert(delay), Long.MAX_VALUE - nowNanos);
+    }
+
+    private void setTimeout(Wait wait, Duration limit) {
+        if (wait.process == null) {
+            wait.untilNanos = deadlineNanos(simulation, limit);
+            simulation.at(wait.untilNanos, () -> {}); // makes a step end exactly at the deadline
+        } else {
+            wait.process.setTimer(limit, () -> {
+                wait.hasTimedOut = true;
+                wake(wait);
+            });
+        }
+    }
+
+    private void wake(Wait wait) {
+        if (wait.isAwake || !waits.contains(wait)) return;
+        wait.isAwake = true;
+        int index = awake.size();
+        while (index > 0 && awake.get(index - 1).sequence > wait.sequence) index--;
+        awake.add(index, wait);
+    }
+
+    private boolean block(Wait wait, @Nullable Duration limit) {
+        if (wait.process != null && (closed || wait.process.hasCrashed())) throw new ProcessCrashed();
+        if (limit != null) setTimeout(wait, limit);
+        wait.interrupted = Thread.interrupted(); // before another thread steps, which would race with this one
         waits.add(wait);
-        simulation.at(wait.untilNanos, () -> {}); // makes a step end exactly at the deadline
+        wake(wait);
         THREADS.execute(this::run);
         try {
             wait.turn.acquire();
@@ -127,15 +220,21 @@ final class VirtualTime {
         return wait.holds;
     }
 
-    /** Advances virtual time until a condition holds; throws after an hour. */
-    void await(BooleanSupplier condition) {
-        if (!await(condition, DEFAULT_TIMEOUT))
-            throw new IllegalStateException("timed out after an hour of virtual time");
-    }
-
     /** Runs a callback of a process, or of the test, after a delay. The callback may wait. */
     void after(Duration delay, @Nullable Process process, String description, Runnable callback) {
-        simulation.after(delay, () -> call(process, description, callback));
+        Process owner = process == null ? testActions : process;
+        owner.setTimer(delay, () -> call(owner, description, callback));
+    }
+
+    /** Like {@link #after}, for completing a future of a process. If others wait for that, it outlasts a crash. */
+    void completeAfter(Duration delay, Process process, Runnable completion) {
+        boolean isOwn = process.equals(currentProcess);
+        process.setTimer(
+                delay,
+                () -> call(
+                        isOwn || !process.hasCrashed() ? process : testActions,
+                        "a dependent stage of a future",
+                        completion));
     }
 
     /**
@@ -148,18 +247,33 @@ final class VirtualTime {
 
     /** Ends a thread's wait at this point of the run. It would notice a real interrupt at any. */
     void interrupt(Thread thread) {
-        for (Wait wait : waits) if (wait.thread == thread) wait.interrupted = true;
+        for (Wait wait : waits) {
+            if (wait.thread != thread) continue;
+            wait.interrupted = true;
+            wake(wait);
+        }
+    }
+
+    /** Unwinds the waiting callbacks of a process. */
+    void onCrash(Process process) {
+        for (Wait wait : waits) if (process.equals(wait.process)) abandon(wait);
+    }
+
+    private void abandon(Wait wait) {
+        wait.isAbandoned = true;
+        wake(wait);
     }
 
     /** Unwinds all callbacks that are still waiting. */
     void close() {
         closed = true;
+        waits.forEach(this::abandon);
         if (!waits.isEmpty()) advance(Duration.ZERO); // earlier waits end first
     }
 
     /** Runs a callback now. An exception from the callback fails the test. */
-    void call(@Nullable Process process, String description, Runnable callback) {
-        if (process != null && process.hasCrashed()) return;
+    private void call(Process process, String description, Runnable callback) {
+        if (process.hasCrashed()) return;
         Process before = currentProcess;
         currentProcess = process;
         try {
@@ -167,10 +281,11 @@ final class VirtualTime {
         } catch (ProcessCrashed crashed) {
             // its process crashed, so there is nothing to report
         } catch (Throwable error) {
-            if ((process == null || !process.hasCrashed()) && failure == null)
+            if (!process.hasCrashed() && failure == null)
                 failure = new AssertionError(description + " threw " + error, error);
         } finally {
             currentProcess = before;
+            Thread.interrupted(); // it was meant for this callback, not for the next one on the thread
         }
     }
 
@@ -182,6 +297,7 @@ final class VirtualTime {
             Wait finished = firstFinished();
             if (finished != null) {
                 waits.remove(finished);
+                awake.remove(finished);
                 finished.turn.release();
                 return;
             }
@@ -194,17 +310,33 @@ final class VirtualTime {
     }
 
     private @Nullable Wait firstFinished() {
-        for (int i = 0; i < waits.size(); i++) { // by index, since a condition may itself wait and add an element
-            Wait wait = waits.get(i);
-            if (!wait.isEvaluating && isFinished(wait)) return wait;
+        for (int i = 0; i < awake.size(); ) { // by index, since a condition may itself wait and add an element
+            Wait wait = awake.get(i);
+            Process process = wait.process;
+            if (wait.isEvaluating) {
+                i++;
+            } else if (process != null && process.isPaused() && !wait.isAbandoned) {
+                putToSleep(wait);
+                process.setTimer(Duration.ZERO, () -> wake(wait));
+            } else if (isFinished(wait)) {
+                return wait;
+            } else if (wait.isPolled) {
+                i++;
+            } else {
+                putToSleep(wait);
+            }
         }
         return null;
     }
 
+    private void putToSleep(Wait wait) {
+        wait.isAwake = false;
+        awake.remove(wait);
+    }
+
     private boolean isFinished(Wait wait) {
-        boolean hasCrashed = closed ? wait != waits.getLast() : wait.process != null && wait.process.hasCrashed();
-        if (hasCrashed) wait.failure = new ProcessCrashed();
-        if (hasCrashed || wait.interrupted || wait.process == null && failure != null) return true;
+        if (wait.isAbandoned) wait.failure = new ProcessCrashed();
+        if (wait.isAbandoned || wait.interrupted || wait.process == null && failure != null) return true;
         wait.isEvaluating = true;
         try {
             wait.holds = wait.condition.getAsBoolean();
@@ -213,7 +345,7 @@ final class VirtualTime {
         } finally {
             wait.isEvaluating = false;
         }
-        return wait.holds || wait.failure != null || simulation.nowNanos() >= wait.untilNanos;
+        return wait.holds || wait.failure != null || wait.hasTimedOut || simulation.nowNanos() >= wait.untilNanos;
     }
 
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // to throw a checked exception as it is

@@ -50,6 +50,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
 
     private record Loading<V>(Thread thread, CompletableFuture<@Nullable V> value) {}
 
+    private final Grapevine node;
     private final String name;
     private final Meters meters;
     private final Cache<K, V> cache;
@@ -63,6 +64,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
         if (name.isEmpty() || name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES)
             throw new IllegalArgumentException(
                     "cache name must be 1 to " + MAX_NAME_BYTES + " bytes of UTF-8: " + name);
+        this.node = node;
         this.name = name;
         this.meters = node.meters();
         this.cache = Objects.requireNonNull(cache, "cache must not be null");
@@ -115,7 +117,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
         if (cached != null) return cached;
         long stamp = stamp();
         Load load = new Load(key, clock.lastEviction(idOf(key)));
-        Loading<V> own = new Loading<>(Thread.currentThread(), new CompletableFuture<>());
+        Loading<V> own = new Loading<>(Thread.currentThread(), node.newFuture());
         Loading<V> running = loads.putIfAbsent(load, own);
         if (running != null) return await(running);
         try {

@@ -42,7 +42,7 @@ public final class ArbiterCalls {
         long startNanos = meters.start();
         CompletableFuture<ArbiterResult> result = driver.promise();
         Semaphore permit = permits.computeIfAbsent(call.ring(), ring -> new Semaphore(MAX_CALLS_PER_RING));
-        Thread thread = driver.isSuspended() || !permit.tryAcquire()
+        BlockingCalls.Call running = driver.isSuspended() || !permit.tryAcquire()
                 ? null
                 : blocking.spawn("arbiter", () -> {
                     result.complete(perform(call));
@@ -52,7 +52,7 @@ public final class ArbiterCalls {
         result.completeOnTimeout(timedOut, TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .thenAcceptAsync(
                         outcome -> {
-                            if (outcome.equals(timedOut) && thread != null) thread.interrupt();
+                            if (outcome.equals(timedOut) && running != null) running.interrupt();
                             driver.submit(() -> outcome, done -> {});
                             String failure = outcome.equals(timedOut) ? LocalMeters.TIMED_OUT : LocalMeters.FAILED;
                             meters.stop(
@@ -85,6 +85,7 @@ public final class ArbiterCalls {
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
+            if (Thread.currentThread().isInterrupted()) throw e;
             if (arbiter.read(key).equals(Optional.of(next))) return true; // only the reply was lost
             throw e;
         }

@@ -27,8 +27,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -166,13 +169,19 @@ public final class SeedDiscovery implements NodeHealth.Check {
     /** Stops polling and deregisters the node. Blocks briefly. */
     public void deregister() {
         if (pollers.isEmpty()) return;
-        CompletableFuture<Boolean> done = CompletableFuture.allOf(
-                        pollers.stream().map(SeedPoller::deregister).toArray(CompletableFuture<?>[]::new))
-                .thenApply(nothing -> true);
-        if (blocking.isSimulated()) return;
-        if (!done.completeOnTimeout(false, DEREGISTER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .join())
+        CompletableFuture<Void> done = driver.promise();
+        CompletableFuture.allOf(pollers.stream().map(SeedPoller::deregister).toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> done.complete(null));
+        boolean wasInterrupted = Thread.interrupted(); // a stale registration is worse than this short wait
+        try {
+            done.get(DEREGISTER_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            wasInterrupted = true;
+        } catch (ExecutionException | TimeoutException | CancellationException e) {
             log.warn("{}: a seed provider did not deregister the node within {} s", name, DEREGISTER_TIMEOUT_SECONDS);
+        } finally {
+            if (wasInterrupted) Thread.currentThread().interrupt();
+        }
     }
 
     synchronized void onAnswer() {
@@ -222,9 +231,8 @@ public final class SeedDiscovery implements NodeHealth.Check {
         return needsPorts;
     }
 
-    /** Runs a task that may block. Returns its thread; null in a simulation. */
-    @Nullable
-    Thread spawn(Runnable task) {
+    /** Runs a task that may block. */
+    BlockingCalls.Call spawn(Runnable task) {
         return blocking.spawn("seed-provider", task);
     }
 

@@ -128,14 +128,14 @@ final class SeedPoller {
             isPollDue = false;
         }
         long startNanos = meters.start();
-        Thread thread = mayCall ? discovery.spawn(() -> call(context, answer, returned)) : null;
+        BlockingCalls.Call running = mayCall ? discovery.spawn(() -> call(context, answer, returned)) : null;
         answer.copy()
                 .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .whenCompleteAsync(
                         (found, error) -> {
                             // The copy wraps what the provider throws, so this is our own timeout.
                             boolean isLate = error instanceof TimeoutException;
-                            if (isLate && thread != null) thread.interrupt();
+                            if (isLate && running != null) running.interrupt();
                             if (hasStopped()) return;
                             pause(intervals, 1);
                             isCurrent = error == null;

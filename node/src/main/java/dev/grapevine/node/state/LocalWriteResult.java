@@ -45,7 +45,11 @@ final class LocalWriteResult implements WriteResult {
 
     private CompletableFuture<ReplicationResult> whenReplicated(int members, Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
-        if (key == null) return CompletableFuture.completedFuture(new ReplicationResult(List.of(), 0, false));
+        if (key == null) {
+            CompletableFuture<ReplicationResult> nothing = driver.promise(); // its dependent stages may be waited for
+            nothing.complete(new ReplicationResult(List.of(), 0, false));
+            return nothing;
+        }
 
         var wait =
                 new StateCommand.AwaitReplication(key, 0, 0, members, timeoutNanos); // it follows the write's command

@@ -136,12 +136,12 @@ public record Replica(
     }
 
     /** Sums over the store and the batches that it lacks. One that is being applied could count twice, so it is waited for. */
-    private static long sum(List<AcceptedWrites> batches, ToLongFunction<List<AcceptedWrites>> total) {
+    private long sum(List<AcceptedWrites> batches, ToLongFunction<List<AcceptedWrites>> total) {
         for (int i = 0; i < batches.size(); i++) {
             AcceptedWrites oldest = batches.get(i);
             long sum = oldest.isTaken() ? 0 : total.applyAsLong(batches.subList(i, batches.size()));
             if (!oldest.isTaken()) return sum;
-            oldest.lastWrites.exceptionally(error -> List.of()).join();
+            driver.join(oldest.lastWrites.exceptionally(error -> List.of()));
         }
         return total.applyAsLong(List.of());
     }

@@ -1,15 +1,35 @@
 package dev.grapevine.node.tasks;
 
+import dev.grapevine.runtime.Driver;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a node's calls to external systems, each on a thread of its own, so that one that hangs can be interrupted. */
-public record BlockingCalls(String node, boolean isSimulated) {
-    /** Starts a task, and returns its thread. In a simulation it runs the task, and returns null. */
-    public @Nullable Thread spawn(String purpose, Runnable task) {
-        if (!isSimulated)
-            return Thread.ofPlatform().daemon().name(node + "-" + purpose).start(task);
-        task.run();
-        return null;
+public record BlockingCalls(String node, Driver driver, boolean isSimulated) {
+    /** A task that has been started. */
+    public interface Call {
+        /** Interrupts the task if it is running. */
+        void interrupt();
+    }
+
+    /** Starts a task. */
+    public Call spawn(String purpose, Runnable task) {
+        if (!isSimulated) {
+            Thread thread =
+                    Thread.ofPlatform().daemon().name(node + "-" + purpose).start(task);
+            return thread::interrupt;
+        }
+        List<Thread> running = new ArrayList<>(1); // only during the task, since the thread goes on to other work
+        driver.executor().execute(() -> {
+            running.add(Thread.currentThread());
+            try {
+                task.run();
+            } finally {
+                running.clear();
+            }
+        });
+        return () -> running.forEach(driver::interrupt);
     }
 
     /** Returns the failure of a call as one line. */
