@@ -20,6 +20,7 @@ module dev.grapevine {
     exports dev.grapevine.settings to
             dev.grapevine.spring;
     exports dev.grapevine.store to
+            dev.grapevine.testkit,
             dev.grapevine.serf,
             dev.grapevine.redis;
 

@@ -25,6 +25,7 @@ import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.SimulatedCertificates;
 import dev.grapevine.settings.InvalidSettingException;
 import dev.grapevine.settings.SeedParser;
 import dev.grapevine.settings.SettingTable;
@@ -33,6 +34,7 @@ import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
+import dev.grapevine.store.SimulatedStorage;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.engine.TransportSettings;
@@ -63,7 +65,11 @@ final class NodeLauncher {
         config.checkCombinations();
         advertise = config.find(SettingTable.ADVERTISE).orElse(null);
         tls = config.tlsWithRules() instanceof TlsOptions options
-                ? new MemberTls(config.name, options, config.get(SettingTable.ENCRYPTION_MODE) != EncryptionMode.ACCEPT)
+                ? new MemberTls(
+                        config.name,
+                        options,
+                        config.get(SettingTable.ENCRYPTION_MODE) != EncryptionMode.ACCEPT,
+                        Environment.current().standIn(SimulatedCertificates.class))
                 : null;
         transport = config.transport(tls == null ? null : tls.initialAdmission());
     }
@@ -74,9 +80,6 @@ final class NodeLauncher {
             if (binding.isSimulated() && config.executor != null)
                 throw new IllegalArgumentException(
                         "executor cannot be set in a simulation, which runs listeners in virtual time");
-            if (binding.isSimulated() && tls != null)
-                throw new IllegalArgumentException(
-                        "tls cannot be set in a simulation, since a handshake is not deterministic");
             for (String seed : config.seeds())
                 if (config.bind().port() == 0 && !binding.isSimulated() && !SeedParser.hasPort(seed))
                     throw new InvalidSettingException(
@@ -139,8 +142,9 @@ final class NodeLauncher {
     }
 
     private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
+        SimulatedStorage storage = Environment.current().standIn(SimulatedStorage.class);
         NodeStore store = config.find(SettingTable.DATA_DIRECTORY)
-                .map(directory -> new NodeStore(directory, config.get(SettingTable.FSYNC_INTERVAL)))
+                .map(directory -> new NodeStore(directory, config.get(SettingTable.FSYNC_INTERVAL), storage))
                 .orElse(null);
         Recorder recorder = null;
         Driver driver = null;
@@ -158,7 +162,7 @@ final class NodeLauncher {
             if (config.recording().isPresent())
                 recorder = Recorder.open(config.recording().get(), NodeMachine.KIND, config.name, randomSeed, settings);
             Machine hosted = recorder == null ? machine : recorder.wrap(machine);
-            if (store != null && binding.isSimulated()) store.makeDeterministic();
+            if (store != null && binding.isSimulated() && storage == null) store.makeDeterministic();
             if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store);
             if (logger != null) logger.started(binding.address(), settings);
             String unresolved = lookup == null ? null : lookup.unresolvedName();

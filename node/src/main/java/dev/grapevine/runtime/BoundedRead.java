@@ -18,12 +18,15 @@ public final class BoundedRead<T> {
     private static final Executor READERS =
             Executors.newCachedThreadPool(SharedThreads.of(Thread.ofPlatform().name("grapevine-tls-reload")));
 
+    private final Executor executor;
     private final String source;
     private final Callable<T> read;
     private @Nullable FutureTask<T> running;
     private long deadlineNanos;
 
-    public BoundedRead(String source, Callable<T> read) {
+    /** @param isSimulated whether to read on the calling thread instead, without a limit */
+    public BoundedRead(String source, boolean isSimulated, Callable<T> read) {
+        this.executor = isSimulated ? Runnable::run : READERS;
         this.source = source;
         this.read = read;
     }
@@ -33,7 +36,7 @@ public final class BoundedRead<T> {
         if (running == null) {
             running = new FutureTask<>(read);
             deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-            READERS.execute(running);
+            executor.execute(running);
         }
         try {
             T value = running.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);

@@ -19,6 +19,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.helpers.NOPLogger;
 
 /**
  * Keeps a certificate current, that of a member or of an HTTPS server, so that a renewal needs no restart. It asks the
@@ -27,13 +28,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertificateReloader implements NodeHealth.Check, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("dev.grapevine.Grapevine");
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** The time between two reloads. */
+    public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** @param mayTrustFewer whether a CA that was trusted may no longer be */
     public record Renewal(SSLContext context, boolean mayTrustFewer) {}
 
     private record Provided(SSLContext context, Set<X509Certificate> authorities) {}
 
+    private final @Nullable SimulatedCertificates simulated;
+    private final Logger log;
     private final String name;
     private final String subject;
     private final BoundedRead<Provided> provider;
@@ -51,11 +56,24 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
      */
     public CertificateReloader(
             String name, String subject, TlsProvider source, Function<TlsCredentials, @Nullable String> refusal) {
+        this(name, subject, source, refusal, null);
+    }
+
+    /** @param simulated null outside a simulation; in one, call {@link #reload} instead of {@link #watch} */
+    public CertificateReloader(
+            String name,
+            String subject,
+            TlsProvider source,
+            Function<TlsCredentials, @Nullable String> refusal,
+            @Nullable SimulatedCertificates simulated) {
+        this.simulated = simulated;
+        this.log = simulated == null ? LOG : NOPLogger.NOP_LOGGER;
         this.name = name;
         this.subject = subject;
         this.refusal = refusal;
-        provider = new BoundedRead<>("the TlsProvider", () -> new Provided(source.context(), source.authorities()));
-        credentials = TlsCredentials.check(source.context());
+        provider = new BoundedRead<>(
+                "the TlsProvider", simulated != null, () -> new Provided(source.context(), source.authorities()));
+        credentials = check(source.context());
         authorities = source.authorities();
         report(null);
     }
@@ -100,7 +118,7 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
         boolean isSame = provided.context().equals(credentials.context());
         // A context may renew its certificate by itself, and one that is not valid yet will be.
         if (isSame && refusal.apply(credentials) == null && expiryWarning().isEmpty()) return;
-        TlsCredentials next = TlsCredentials.check(provided.context());
+        TlsCredentials next = check(provided.context());
         if (isSame && next.chain().equals(credentials.chain())) {
             credentials = next;
             return;
@@ -112,14 +130,19 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
         listener.accept(new Renewal(
                 next.context(), authorities.isEmpty() || !provided.authorities().containsAll(authorities)));
         authorities = provided.authorities();
-        LOG.info(
+        log.info(
                 "{}: reloaded TLS; the certificate is valid until {}",
                 name,
                 Instant.ofEpochMilli(next.identity().notAfterMillis()));
     }
 
+    private TlsCredentials check(SSLContext context) {
+        return simulated == null ? TlsCredentials.check(context) : simulated.check(context);
+    }
+
     private Optional<String> expiryWarning() {
-        return CertificateExpiry.warning(credentials.chain(), Instant.now());
+        Instant now = simulated == null ? Instant.now() : Instant.ofEpochMilli(simulated.epochMillis());
+        return CertificateExpiry.warning(credentials.chain(), now);
     }
 
     private void report(@Nullable String failure) {
@@ -135,7 +158,7 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
                     .ifPresent(warning ->
                             found.add(new Reason(Kind.CERTIFICATE_EXPIRING, List.of(), subject + " " + warning)));
         if (failure != null) found.add(new Reason(Kind.TLS_RELOAD_FAILED, List.of(), failure));
-        for (Reason reason : found) if (!reasons.contains(reason)) LOG.warn("{}: {}", name, reason.message());
+        for (Reason reason : found) if (!reasons.contains(reason)) log.warn("{}: {}", name, reason.message());
         reasons = List.copyOf(found);
     }
 

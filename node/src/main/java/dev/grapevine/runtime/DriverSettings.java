@@ -80,6 +80,11 @@ public final class DriverSettings {
         return this;
     }
 
+    /** Returns the TLS of all streams; null for none. */
+    public @Nullable StreamTls tls() {
+        return tls;
+    }
+
     /** Sets the TLS of all streams; null for none. */
     public DriverSettings tls(@Nullable StreamTls tls) {
         this.tls = tls;

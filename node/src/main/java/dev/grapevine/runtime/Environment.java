@@ -5,6 +5,7 @@ import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Where nodes run: on real sockets by default, or in a simulation. */
 @FunctionalInterface
@@ -18,6 +19,14 @@ public interface Environment {
      * @throws IOException if the address cannot be bound
      */
     Binding bind(String name, Address address, TransportMode mode) throws IOException;
+
+    /**
+     * Returns what a simulation gives the node that is starting in place of a part of the system, such as its {@link
+     * SimulatedCertificates}; null if the node uses the real one.
+     */
+    default <T> @Nullable T standIn(Class<T> type) {
+        return null;
+    }
 
     /** Runs a task; nodes that it starts on this thread run in this environment. */
     default <T> T start(Supplier<T> task) {

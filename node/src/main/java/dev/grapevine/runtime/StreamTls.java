@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.core.PeerIdentity;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
@@ -7,6 +8,11 @@ import javax.net.ssl.SSLException;
 public interface StreamTls {
     /** Returns a new engine. The driver sets its mode. */
     SSLEngine newEngine();
+
+    /** Returns what this side's certificate says. Only a simulation asks, and only members. */
+    default PeerIdentity identity() {
+        throw new UnsupportedOperationException("only a member's TLS can be simulated");
+    }
 
     /** Returns whether the streams that the machine opens use TLS. */
     default boolean dials() {

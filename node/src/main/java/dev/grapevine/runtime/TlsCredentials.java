@@ -90,6 +90,7 @@ public record TlsCredentials(
         }
     }
 
+    @Override
     public PeerIdentity identity() {
         return identityOf(chain.toArray(Certificate[]::new));
     }

@@ -5,8 +5,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import org.jspecify.annotations.Nullable;
 
-/** The file operations that the store needs. Tests implement it to inject torn writes, lost writes and I/O errors. */
-interface Disk extends AutoCloseable {
+/**
+ * The file operations that the store needs. Tests and the testkit implement it to inject torn writes, lost writes and I/O
+ * errors.
+ */
+public interface Disk extends AutoCloseable {
     /** A file open for writing. */
     interface Output extends AutoCloseable {
         /** Appends {@code bytes}. If it throws, it may have appended any part of them. */
@@ -32,6 +35,11 @@ interface Disk extends AutoCloseable {
 
     /** Returns whether a previous process used this directory. */
     boolean wasUsed();
+
+    /** Returns the lowest id for a new file, so that stale blocks of a lost log do not pass for its own. */
+    default long firstFileId() {
+        return System.currentTimeMillis();
+    }
 
     /** Opens a file for reading; returns null if it does not exist. */
     @Nullable

@@ -164,7 +164,7 @@ final class MapLog implements AutoCloseable {
      */
     void startCompaction(Iterator<StorageRecord> snapshot) throws IOException {
         abortCompaction();
-        lastId = Math.max(lastId + 1, System.currentTimeMillis());
+        lastId = Math.max(lastId + 1, disk.firstFileId());
         try {
             compaction = new Compaction(LogFile.create(disk, COMPACTING, lastId), snapshot, new LinkedHashMap<>());
         } catch (IOException e) {
@@ -238,6 +238,11 @@ final class MapLog implements AutoCloseable {
         } catch (IOException ignored) {
             // the file is not used again
         }
+    }
+
+    /** Releases the directory without another write, as the end of a process does. */
+    void abandon() throws IOException {
+        disk.close();
     }
 
     @Override

@@ -23,6 +23,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.helpers.NOPLogger;
 
 /**
  * A write-ahead log for a map that its owner keeps in memory. {@link #append} does not block: a writer thread batches
@@ -52,17 +53,18 @@ public final class WriteAheadLog implements AutoCloseable {
     private final String location;
     private final boolean isIntact;
     private final boolean wasMissing;
-    private final Thread writer =
-            Thread.ofPlatform().daemon().name("grapevine-store").unstarted(this::run);
+    private final @Nullable SimulatedStorage simulated;
+    private final Logger logger;
+    private final Writer writer;
     // Guarded by this:
     private Batch pending = new Batch();
     private Consumer<? super @Nullable IOException> errorListener = error -> {};
     private volatile @Nullable IOException failure; // set until the disk recovers
     private boolean closed;
     // Used only by the writer thread:
-    private long nextFsyncNanos = System.nanoTime(); // a previous process may not have fsynced
+    private long nextFsyncNanos;
     private boolean isCompacting;
-    private long nextCheckNanos = System.nanoTime(); // when the lock and file are next verified
+    private long nextCheckNanos; // when the lock and file are next verified
     private boolean isUnchecked; // written since the last verification
 
     private volatile boolean needsSnapshot;
@@ -81,18 +83,40 @@ public final class WriteAheadLog implements AutoCloseable {
         Map<StoreKey, byte @Nullable []> beforeSetAside;
 
         boolean isLast;
+        boolean isFsyncDue;
+        boolean hasFailed;
+        long writtenNanos;
 
         boolean isEmpty() {
             return changes.isEmpty() && flushes.isEmpty() && snapshot == null && beforeSetAside == null;
         }
     }
 
-    private WriteAheadLog(MapLog log, long fsyncIntervalNanos, String location, boolean isIntact, boolean wasMissing) {
+    private WriteAheadLog(
+            MapLog log,
+            long fsyncIntervalNanos,
+            String location,
+            boolean isIntact,
+            boolean wasMissing,
+            @Nullable SimulatedStorage simulated) {
         this.log = log;
         this.fsyncIntervalNanos = fsyncIntervalNanos;
         this.location = location;
         this.isIntact = isIntact;
         this.wasMissing = wasMissing;
+        this.simulated = simulated;
+        logger = loggerFor(simulated);
+        writer = simulated == null ? new ThreadWriter() : new SimulatedWriter(simulated);
+        nextFsyncNanos = nowNanos(); // a previous process may not have fsynced
+        nextCheckNanos = nextFsyncNanos;
+    }
+
+    private static Logger loggerFor(@Nullable SimulatedStorage simulated) {
+        return simulated == null ? LOG : NOPLogger.NOP_LOGGER;
+    }
+
+    private long nowNanos() {
+        return simulated == null ? System.nanoTime() : simulated.nowNanos();
     }
 
     /**
@@ -104,9 +128,19 @@ public final class WriteAheadLog implements AutoCloseable {
      * @throws UncheckedIOException if the directory is unusable or locked, or has an unsupported format version
      */
     public static WriteAheadLog open(Path directory, Duration fsyncInterval, Map<StoreKey, byte[]> recovered) {
+        return open(directory, fsyncInterval, recovered, null);
+    }
+
+    /** Like {@link #open(Path, Duration, Map)}, in a simulation unless {@code simulated} is null. */
+    public static WriteAheadLog open(
+            Path directory,
+            Duration fsyncInterval,
+            Map<StoreKey, byte[]> recovered,
+            @Nullable SimulatedStorage simulated) {
         boolean interrupted = Thread.interrupted(); // an interrupt would close the files
         try {
-            return open(new DirectoryDisk(directory), fsyncInterval, COMPACTION_STEP_BYTES, recovered);
+            Disk disk = simulated == null ? new DirectoryDisk(directory) : simulated.open(directory);
+            return open(disk, fsyncInterval, COMPACTION_STEP_BYTES, recovered, simulated);
         } catch (IOException error) {
             String cause = error instanceof FileSystemException file
                     ? Objects.requireNonNullElse(file.getFile(), directory) + ": " + DirectoryLock.reason(error)
@@ -120,12 +154,23 @@ public final class WriteAheadLog implements AutoCloseable {
 
     static WriteAheadLog open(Disk disk, Duration fsyncInterval, long stepBytes, Map<StoreKey, byte[]> recovered)
             throws IOException {
+        return open(disk, fsyncInterval, stepBytes, recovered, null);
+    }
+
+    private static WriteAheadLog open(
+            Disk disk,
+            Duration fsyncInterval,
+            long stepBytes,
+            Map<StoreKey, byte[]> recovered,
+            @Nullable SimulatedStorage simulated)
+            throws IOException {
+        Logger logger = loggerFor(simulated);
         try {
             MapLog log = new MapLog(disk, stepBytes);
             Recovery recovery = log.open(recovered);
-            if (recovery.isMissing()) LOG.warn("{}: {} is missing; its contents are lost", disk, MapLog.LOG);
+            if (recovery.isMissing()) logger.warn("{}: {} is missing; its contents are lost", disk, MapLog.LOG);
             if (recovery.corruptBytes() > 0) {
-                LOG.warn(
+                logger.warn(
                         "{}: {} is corrupt or truncated: at least {} bytes are lost, and {} records remain; the original file is preserved as {}",
                         disk,
                         MapLog.LOG,
@@ -135,7 +180,7 @@ public final class WriteAheadLog implements AutoCloseable {
                 recovered.put(CORRUPTION_MARKER, new byte[0]);
             }
             if (recovery.tornBytes() > 0)
-                LOG.info(
+                logger.info(
                         "{}: discarded a torn write of {} bytes at the end of {}",
                         disk,
                         recovery.tornBytes(),
@@ -151,7 +196,8 @@ public final class WriteAheadLog implements AutoCloseable {
                     fsyncInterval.toNanos(),
                     disk.toString(),
                     recovered.remove(CORRUPTION_MARKER) == null,
-                    recovery.isMissing());
+                    recovery.isMissing(),
+                    simulated);
             opened.writer.start();
             return opened;
         } catch (IOException | RuntimeException | Error error) {
@@ -214,14 +260,14 @@ public final class WriteAheadLog implements AutoCloseable {
         synchronized (this) {
             if (closed) return;
             for (StorageRecord record : changes) pending.changes.put(new StoreKey(record.key()), record.value());
-            notifyAll();
+            writer.wake();
         }
     }
 
     /** Keeps the log with all changes so far, and no later one, as {@value #SET_ASIDE}. Does not block. */
     public synchronized void setAside() {
         if (pending.beforeSetAside == null) pending.beforeSetAside = new LinkedHashMap<>(pending.changes);
-        notifyAll();
+        writer.wake();
     }
 
     /** Returns whether the owner should call {@link #offerSnapshot}, because a compaction is due. */
@@ -237,7 +283,7 @@ public final class WriteAheadLog implements AutoCloseable {
     public synchronized void offerSnapshot(Iterator<StorageRecord> snapshot) {
         needsSnapshot = false;
         pending.snapshot = snapshot;
-        notifyAll();
+        writer.wake();
     }
 
     /** Returns a future that completes when all earlier changes are fsynced, or fails on a disk error. */
@@ -245,8 +291,17 @@ public final class WriteAheadLog implements AutoCloseable {
         if (closed) return CompletableFuture.failedFuture(new IOException(location + " is closed"));
         CompletableFuture<Void> flush = new CompletableFuture<>();
         pending.flushes.add(flush);
-        notifyAll();
+        writer.wake();
         return flush;
+    }
+
+    /**
+     * Blocks for a {@link #flush}. In a simulation it takes no time.
+     *
+     * @throws java.util.concurrent.CompletionException on a disk error
+     */
+    public void flushAndWait() {
+        writer.await(flush());
     }
 
     /**
@@ -256,7 +311,7 @@ public final class WriteAheadLog implements AutoCloseable {
      */
     public List<Reason> reasons(Path directory, String atRisk) {
         Object problem =
-                writingSinceNanos < System.nanoTime() - STALL.toNanos() ? "the disk does not respond" : failure;
+                writingSinceNanos < nowNanos() - STALL.toNanos() ? "the disk does not respond" : failure;
         if (problem == null) return List.of();
         String message = "cannot write to " + directory + " (" + problem + "), so a crash would lose " + atRisk
                 + ": free space or repair the volume";
@@ -266,22 +321,152 @@ public final class WriteAheadLog implements AutoCloseable {
 
     // ---- writer thread ----
 
-    private void run() {
-        for (boolean isLast = false; !isLast; ) {
-            awaitWork();
-            writingSinceNanos = System.nanoTime();
-            isLast = writeBatch();
-            writingSinceNanos = Long.MAX_VALUE;
+    /** Writes each batch when it is due. */
+    private interface Writer {
+        void start();
+
+        /** Called under the lock of the log when there is new work. */
+        void wake();
+
+        void await(CompletableFuture<Void> flush);
+
+        /** Runs the completion of a flush. */
+        void complete(Runnable completion);
+
+        /** Returns once the closed log is finished. */
+        void join();
+    }
+
+    private final class ThreadWriter implements Writer {
+        private final Thread thread =
+                Thread.ofPlatform().daemon().name("grapevine-store").unstarted(this::run);
+
+        private void run() {
+            for (boolean isLast = false; !isLast; ) {
+                awaitWork();
+                isLast = finish(write());
+            }
+            closeFiles();
         }
+
+        @Override
+        public void start() {
+            thread.start();
+        }
+
+        @Override
+        public void wake() {
+            WriteAheadLog.this.notifyAll();
+        }
+
+        @Override
+        public void await(CompletableFuture<Void> flush) {
+            flush.join();
+        }
+
+        @Override
+        public void complete(Runnable completion) {
+            WorkerPool.SHARED.execute(completion); // on another thread, since dependent stages may block
+        }
+
+        @Override
+        public void join() {
+            boolean interrupted = false;
+            while (true) {
+                try {
+                    thread.join();
+                    break;
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+            if (interrupted) Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Takes the thread's turns as events of a simulation. It never blocks, since callers hold locks while they close the log. */
+    private final class SimulatedWriter implements Writer {
+        private final SimulatedStorage storage;
+        private long turnNanos = Long.MAX_VALUE;
+        private long retryNanos;
+        private boolean hasEnded;
+        private @Nullable Batch unfinished; // written, and waiting for its fsync
+
+        SimulatedWriter(SimulatedStorage storage) {
+            this.storage = storage;
+        }
+
+        @Override
+        public void start() {
+            wake();
+        }
+
+        @Override
+        public void wake() {
+            long dueNanos = failure != null ? retryNanos : pending.isEmpty() && !isCompacting ? dueNanos() : nowNanos();
+            if (closed || unfinished != null || dueNanos >= turnNanos) return;
+            turnNanos = dueNanos;
+            storage.after(Math.max(0, dueNanos - nowNanos()), () -> {
+                if (turnNanos == dueNanos && !closed) takeTurn();
+            });
+        }
+
+        private void takeTurn() {
+            turnNanos = Long.MAX_VALUE;
+            Batch batch = write();
+            unfinished = batch;
+            if (batch.isFsyncDue) storage.afterFsyncTime(this::endTurn);
+            else endTurn();
+        }
+
+        private void endTurn() {
+            if (unfinished == null) return;
+            finish(unfinished);
+            unfinished = null;
+            retryNanos = nowNanos() + RETRY_NANOS;
+            wake();
+        }
+
+        @Override
+        public void await(CompletableFuture<Void> flush) {
+            endTurn();
+            while (!flush.isDone()) finish(write());
+            flush.join();
+        }
+
+        @Override
+        public void complete(Runnable completion) {
+            completion.run(); // a simulated driver defers the stages of the futures that it adopts
+        }
+
+        @Override
+        public void join() {
+            if (hasEnded) return;
+            hasEnded = true;
+            if (storage.hasCrashed()) {
+                unfinished = null;
+                failure = null; // nobody is left to be told
+                pendingFlushes.addAll(take().flushes);
+                completeFlushes(new IOException(location + " is closed"));
+            } else {
+                endTurn();
+                while (!finish(write())) {}
+            }
+            closeFiles();
+        }
+    }
+
+    private void closeFiles() {
         try {
-            log.close();
+            if (simulated != null && simulated.hasCrashed()) log.abandon();
+            else log.close();
         } catch (IOException error) {
-            LOG.warn("{}: failed to close the log", location, error);
+            logger.warn("{}: failed to close the log", location, error);
         }
     }
 
     private synchronized void awaitWork() {
-        long retryNanos = System.nanoTime() + RETRY_NANOS;
+        long retryNanos = nowNanos() + RETRY_NANOS;
         while (failure != null && !closed && await(retryNanos)) {}
         while (pending.isEmpty() && !closed && failure == null && !isCompacting && await(dueNanos())) {}
     }
@@ -299,16 +484,15 @@ public final class WriteAheadLog implements AutoCloseable {
         return next;
     }
 
-    /** Writes the pending batch. Returns whether the log is closed and finished. */
-    private boolean writeBatch() {
+    /** Hands the pending batch to the operating system. {@link #finish} must follow. */
+    private Batch write() {
+        writingSinceNanos = nowNanos();
         Batch next = take();
-        long fsyncAt = nextFsyncNanos;
-
         pendingFlushes.addAll(next.flushes);
         try {
-            if (System.nanoTime() - nextCheckNanos >= 0) {
+            if (nowNanos() - nextCheckNanos >= 0) {
                 log.check();
-                nextCheckNanos = System.nanoTime() + CHECK_NANOS;
+                nextCheckNanos = nowNanos() + CHECK_NANOS;
                 isUnchecked = false;
             } else if (!next.changes.isEmpty()) isUnchecked = true;
             if (next.beforeSetAside != null) {
@@ -318,32 +502,52 @@ public final class WriteAheadLog implements AutoCloseable {
             }
             if (next.snapshot != null) log.startCompaction(next.snapshot);
             log.append(next.changes);
-            if (fsyncAt == Long.MAX_VALUE && !next.changes.isEmpty()) fsyncAt = System.nanoTime() + fsyncIntervalNanos;
-            boolean isDue = !pendingFlushes.isEmpty() || next.isLast || System.nanoTime() - fsyncAt >= 0;
-            if (fsyncAt != Long.MAX_VALUE && isDue) {
-                long startNanos = System.nanoTime();
+            if (nextFsyncNanos == Long.MAX_VALUE && !next.changes.isEmpty())
+                nextFsyncNanos = nowNanos() + fsyncIntervalNanos;
+            next.isFsyncDue = nextFsyncNanos != Long.MAX_VALUE
+                    && (!pendingFlushes.isEmpty() || next.isLast || nowNanos() - nextFsyncNanos >= 0);
+            next.writtenNanos = nowNanos();
+        } catch (IOException | RuntimeException | Error error) {
+            onFailure(next, error);
+        }
+        return next;
+    }
+
+    private void fsyncAndCompact(Batch next) {
+        try {
+            if (next.isFsyncDue) {
                 log.fsync();
-                fsyncListener.accept(System.nanoTime() - startNanos);
-                fsyncAt = Long.MAX_VALUE;
+                fsyncListener.accept(nowNanos() - next.writtenNanos);
+                nextFsyncNanos = Long.MAX_VALUE;
             }
             log.compactStep();
             if (log.isUsable()) {
                 report(null);
-                if (fsyncAt == Long.MAX_VALUE) addSatisfied(pendingFlushes);
-                complete(pendingFlushes, null);
+                if (nextFsyncNanos == Long.MAX_VALUE) addSatisfied(pendingFlushes);
+                completeFlushes(null);
             } else if (!log.isCompacting())
                 throw failure == null ? new IOException("the log must be rewritten") : failure;
         } catch (IOException | RuntimeException | Error error) {
-            log.abortCompaction();
-            IOException cause = error instanceof IOException io ? io : new IOException(error);
-            if (next.beforeSetAside != null) log.copyTo(SET_ASIDE);
-            if (log.isUsable()) retry(next.changes);
-            needsSnapshot = log.shouldCompact();
-            report(cause);
-            complete(pendingFlushes, cause);
+            onFailure(next, error);
         }
+    }
+
+    private void onFailure(Batch next, Throwable error) {
+        next.hasFailed = true;
+        log.abortCompaction();
+        IOException cause = error instanceof IOException io ? io : new IOException(error);
+        if (next.beforeSetAside != null) log.copyTo(SET_ASIDE);
+        if (log.isUsable()) retry(next.changes);
+        needsSnapshot = log.shouldCompact();
+        report(cause);
+        completeFlushes(cause);
+    }
+
+    /** Ends the work on a batch that is written. Returns whether the log is closed and finished. */
+    private boolean finish(Batch next) {
+        if (!next.hasFailed) fsyncAndCompact(next);
+        writingSinceNanos = Long.MAX_VALUE;
         synchronized (this) {
-            nextFsyncNanos = fsyncAt;
             isCompacting = log.isCompacting();
             needsSnapshot = log.shouldCompact() && pending.snapshot == null;
         }
@@ -360,7 +564,7 @@ public final class WriteAheadLog implements AutoCloseable {
     /** Waits for a notification. Returns false once {@code untilNanos} has passed. */
     @SuppressWarnings("WaitNotInLoop") // the callers loop
     private boolean await(long untilNanos) {
-        long nanos = untilNanos == Long.MAX_VALUE ? Long.MAX_VALUE : untilNanos - System.nanoTime();
+        long nanos = untilNanos == Long.MAX_VALUE ? Long.MAX_VALUE : untilNanos - nowNanos();
 
         try {
             TimeUnit.NANOSECONDS.timedWait(this, nanos); // returns at once if nanos <= 0
@@ -381,18 +585,17 @@ public final class WriteAheadLog implements AutoCloseable {
         Consumer<? super @Nullable IOException> listener;
         synchronized (this) {
             if (failure == null && now == null) return;
-            if (now == null) LOG.info("{}: disk recovered, all changes are written", location);
-            else if (failure == null) LOG.error("{}: write failed; retrying every second", location, now);
+            if (now == null) logger.info("{}: disk recovered, all changes are written", location);
+            else if (failure == null) logger.error("{}: write failed; retrying every second", location, now);
             failure = now;
             listener = errorListener;
         }
         listener.accept(now);
     }
 
-    private static void complete(List<CompletableFuture<Void>> pendingFlushes, @Nullable IOException error) {
-        // On other threads, since dependent stages may block.
+    private void completeFlushes(@Nullable IOException error) {
         for (CompletableFuture<Void> flush : pendingFlushes)
-            WorkerPool.SHARED.execute(() -> {
+            writer.complete(() -> {
                 if (error == null) flush.complete(null);
                 else flush.completeExceptionally(error);
             });
@@ -408,18 +611,9 @@ public final class WriteAheadLog implements AutoCloseable {
     public void close() {
         synchronized (this) {
             closed = true;
-            notifyAll();
+            writer.wake();
         }
-        boolean interrupted = false;
-        while (true) {
-            try {
-                writer.join();
-                break;
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) Thread.currentThread().interrupt();
+        writer.join();
         IOException lost = failure; // safe without the lock after the join
         if (lost != null)
             throw new UncheckedIOException(location + " was closed with unwritten changes: " + lost.getMessage(), lost);

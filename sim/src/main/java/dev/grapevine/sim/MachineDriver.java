@@ -19,7 +19,7 @@ final class MachineDriver {
     private record PendingCommand(Host host, CommandResult reply) {}
 
     /** Wall clocks start in November 2023, so that generations look realistic. */
-    private static final long EPOCH_MILLIS = 1_700_000_000_000L;
+    static final long EPOCH_MILLIS = 1_700_000_000_000L;
 
     private static final long MS = 1_000_000L;
     private static final long SECOND = 1_000 * MS;

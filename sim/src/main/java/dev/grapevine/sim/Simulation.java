@@ -306,6 +306,11 @@ public final class Simulation {
         return host.clock.localNanos(nowNanos);
     }
 
+    /** Returns the time that a correct wall clock shows, in epoch milliseconds. */
+    public long epochMillis() {
+        return MachineDriver.EPOCH_MILLIS + TimeUnit.NANOSECONDS.toMillis(nowNanos);
+    }
+
     /** Returns a host's wall-clock time in epoch milliseconds. */
     public long epochMillis(Host host) {
         return driver.wallMillis(host);

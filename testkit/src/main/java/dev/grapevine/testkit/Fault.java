@@ -1,6 +1,6 @@
 package dev.grapevine.testkit;
 
-/** An injected network fault that lasts until it is healed. */
+/** An injected fault that lasts until it is healed. */
 public final class Fault {
     private final Runnable heal;
     private boolean healed;

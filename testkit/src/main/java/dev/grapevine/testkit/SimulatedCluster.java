@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.SeedProvider;
+import dev.grapevine.TlsOptions;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
@@ -29,6 +30,7 @@ import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A deterministic simulation of a {@link Grapevine} cluster, on a virtual network and in virtual time. It runs the
@@ -53,6 +55,8 @@ public final class SimulatedCluster implements AutoCloseable {
     private IntFunction<IpStack> ipStacks = index -> IpStack.IPV4;
     private UnaryOperator<NodeSettings> adjustment = UnaryOperator.identity();
     private boolean seedsByName;
+    private boolean simulatesDisks;
+    private @Nullable VirtualAuthority authority; // created on first use
     private Optional<SeedProvider> seedProvider = Optional.empty();
 
     SimulatedCluster(int size, long seed, IntFunction<Grapevine.Builder> settings, Set<Integer> without) {
@@ -209,6 +213,42 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
+     * Restarts all nodes with their {@linkplain Grapevine.Builder#dataDirectory data directories} in memory instead of on the
+     * real disk. A directory is known by its path on all hosts, and lasts until the end of the run. Fsyncs happen in virtual time,
+     * and {@link #powerOff} loses some or all of what they have not covered. Call this before the {@link #settings} that name
+     * the directories.
+     */
+    public void simulateDisks() {
+        simulatesDisks = true;
+        settings(settings);
+    }
+
+    /**
+     * Returns the options for {@link Grapevine.Builder#tls}, also of a node that does not exist yet. Its certificate comes from
+     * this cluster's simulated CA, has the DNS name {@code node-3} for index 3, and is valid for a year from the first call.
+     */
+    public TlsOptions tls(int index) {
+        return TlsOptions.of(authority().provider(index));
+    }
+
+    /**
+     * Replaces the certificate behind {@link #tls}. A running node reloads it within a second.
+     *
+     * @param validity from now, and rounded up to a whole second of the wall clock; each host judges it by its own clock
+     * @throws IllegalArgumentException if it is negative
+     */
+    public void issueCertificate(int index, Duration validity) {
+        if (validity.isNegative()) throw new IllegalArgumentException("validity must not be negative: " + validity);
+        authority().issue(index, validity);
+    }
+
+    private VirtualAuthority authority() {
+        if (authority == null)
+            authority = new VirtualAuthority(simulation, "cluster-" + hosts.getFirst().host().index());
+        return authority;
+    }
+
+    /**
      * Creates an instance of your application on every node, including nodes that start later.
      *
      * @param factory called with each node as it starts
@@ -223,6 +263,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private Grapevine boot(int index) {
         if (index < nodes.size()) for (Deployment<?> deployment : deployments) deployment.forget(nodes.get(index));
         hosts.get(index).adjustment = adjustment;
+        hosts.get(index).simulatesDisk = simulatesDisks;
         Grapevine.Builder builder = settings.apply(index);
         seedProvider.ifPresent(builder::seedProvider);
         for (int i = 0, left = seedProvider.isPresent() ? 0 : SEEDS; i < hosts.size() && left > 0; i++) {
@@ -361,7 +402,7 @@ public final class SimulatedCluster implements AutoCloseable {
     /** Powers off a node's host, so that even TCP resets stop. Does nothing if the node is down. */
     public void powerOff(int index) {
         if (!fault("loses power", index) || node(index).isClosed()) return;
-        simulation.powerOff(hosts.get(index).host());
+        hosts.get(index).powerOff();
         terminate(index);
     }
 
@@ -389,6 +430,35 @@ public final class SimulatedCluster implements AutoCloseable {
     public void resume(int index) {
         checkIndex(index);
         simulation.resume(hosts.get(index).host());
+    }
+
+    /**
+     * Makes writes to a host's disk fail for lack of space, also those of its later processes. A node cannot start meanwhile.
+     *
+     * @throws IllegalStateException without {@link #simulateDisks}
+     */
+    public Fault fillDisk(int index) {
+        VirtualDisk disk = disk(index);
+        return fault("has a full disk", index) ? disk.fill() : Fault.skipped();
+    }
+
+    /**
+     * Makes each fsync on a host take this long, also those of its later processes. Healing ends the one that is under way.
+     * Starting and closing a node still take no time.
+     *
+     * @throws IllegalStateException without {@link #simulateDisks}
+     */
+    public Fault slowDisk(int index, Duration perOperation) {
+        if (perOperation.isNegative())
+            throw new IllegalArgumentException("perOperation must not be negative: " + perOperation);
+        VirtualDisk disk = disk(index);
+        return fault("has a disk that takes " + perOperation, index) ? disk.slowDown(perOperation) : Fault.skipped();
+    }
+
+    private VirtualDisk disk(int index) {
+        checkIndex(index);
+        if (!simulatesDisks) throw new IllegalStateException("faults of disks need simulateDisks()");
+        return hosts.get(index).disk();
     }
 
     private boolean fault(String description, int index) {

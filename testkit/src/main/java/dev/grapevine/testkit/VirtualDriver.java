@@ -40,6 +40,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     private final String name;
     private final Machine machine;
     private final MachineObserver observer;
+    private final boolean simulatesDisk;
     private final long startNanos;
     private final Queue<Event> external = new ConcurrentLinkedQueue<>();
     private final Collection<CompletableFuture<Object>> pending = new LinkedHashSet<>();
@@ -53,7 +54,9 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
             Host host,
             String name,
             Machine machine,
-            MachineObserver observer) {
+            MachineObserver observer,
+            boolean simulatesDisk) {
+        this.simulatesDisk = simulatesDisk;
         this.simulation = simulation;
         this.time = time;
         this.host = host;
@@ -217,18 +220,26 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         return future.join();
     }
 
-    /** Freezes virtual time until the external future completes, so that the run does not depend on its duration. */
+    /** With real files, this freezes virtual time until the future completes, so that the run does not depend on them. */
     @Override
     public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
         time.check();
         CompletableFuture<T> wrapped = new VirtualFuture<>(time, this);
-        external.handle((result, error) ->
-                        error == null ? wrapped.complete(result) : wrapped.completeExceptionally(error))
-                .join();
+        CompletableFuture<?> passed = external.handle((result, error) -> {
+            Runnable completion = () -> {
+                if (error == null) wrapped.complete(result);
+                else wrapped.completeExceptionally(error);
+            };
+            // The log completes it in the middle of its work, where no dependent stage may wait.
+            if (simulatesDisk) time.completeAfter(Duration.ZERO, this, completion);
+            else completion.run();
+            return true;
+        });
+        if (!simulatesDisk) passed.join();
         return wrapped;
     }
 
-    /** Called by a thread outside virtual time. The event is published after the machine's next input. */
+    /** With real files, a thread outside virtual time calls this. The event follows the machine's next input. */
     @Override
     public void reportDiskError(@Nullable IOException error) {
         external.add(RuntimeEvent.disk(error));

@@ -8,35 +8,54 @@ import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.MachineObserver;
+import dev.grapevine.runtime.SimulatedCertificates;
+import dev.grapevine.runtime.StreamTls;
+import dev.grapevine.runtime.TlsCredentials;
 import dev.grapevine.sim.BootContext;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Simulation;
+import dev.grapevine.sim.scenario.SimulatedTls;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.store.SimulatedStorage;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.ProcessSecret;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated host, which runs one process at a time. */
-final class VirtualHost implements Environment, Binding, MachineFactory {
+final class VirtualHost implements Environment, Binding, MachineFactory, SimulatedCertificates {
+    private static final long HANDSHAKE_NANOS = 6_000_000; // for the cryptography of TLS
+
     private final Simulation simulation;
     private final VirtualTime time;
     private final Map<Class<?>, Object> shared;
     private final RandomGenerator random;
     private final Host host;
+    private final VirtualDisk disk;
     private @Nullable VirtualDriver driver;
 
     /** Applies to the processes that start from now on. */
     UnaryOperator<NodeSettings> adjustment = UnaryOperator.identity();
 
-    VirtualHost(Simulation simulation, VirtualTime time, Map<Class<?>, Object> shared, RandomGenerator random) {
+    /** Whether the processes that start from now on have their data directory in memory. */
+    boolean simulatesDisk;
+
+    VirtualHost(
+            Simulation simulation,
+            VirtualTime time,
+            Map<Class<?>, Object> shared,
+            VirtualDisk disk,
+            RandomGenerator random) {
+        this.disk = disk;
         this.simulation = simulation;
         this.time = time;
         this.shared = shared;
@@ -46,6 +65,26 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
 
     Host host() {
         return host;
+    }
+
+    VirtualDisk disk() {
+        return disk;
+    }
+
+    void powerOff() {
+        simulation.powerOff(host);
+        disk.losePower(random);
+    }
+
+    @Override
+    public <T> @Nullable T standIn(Class<T> type) {
+        if (type == SimulatedStorage.class) return simulatesDisk ? type.cast(disk.mount()) : null;
+        return type == SimulatedCertificates.class ? type.cast(this) : null;
+    }
+
+    @Override
+    public TlsCredentials check(SSLContext context) {
+        return VirtualAuthority.credentialsOf(context);
     }
 
     /** Returns the driver of the current or last process. */
@@ -112,9 +151,18 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
 
     @Override
     public Driver run(Machine machine, DriverSettings settings, MachineObserver observer) {
-        VirtualDriver created = new VirtualDriver(simulation, time, host, settings.name(), machine, observer);
+        Machine hosted = settings.tls() instanceof StreamTls tls
+                ? new SimulatedTls(
+                        machine,
+                        new VirtualCertificates(tls, this::epochMillis),
+                        () -> HANDSHAKE_NANOS,
+                        new SplittableRandom(random.nextLong()))
+                : machine;
+        VirtualDriver created =
+                new VirtualDriver(simulation, time, host, settings.name(), hosted, observer, simulatesDisk);
         driver = created;
         simulation.restart(host);
+        disk.onStart(created);
         return created;
     }
 
@@ -129,13 +177,13 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     }
 
     @Override
-    public void published(Event event, Disk disk) {
+    public void published(Event event, Disk unused) {
         if (driver != null) driver.published(event);
     }
 
     @Override
     public String zone(int index) {
-        return driver != null && driver.machine() instanceof NodeMachine node
+        return driver != null && SimulatedTls.unwrap(driver.machine()) instanceof NodeMachine node
                 ? node.membership().self().zone()
                 : "";
     }

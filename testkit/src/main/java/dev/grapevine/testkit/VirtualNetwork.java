@@ -5,6 +5,7 @@ import dev.grapevine.sim.Host;
 import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +23,7 @@ final class VirtualNetwork {
     private final Simulation simulation;
     private final VirtualTime time;
     private final Map<Class<?>, Object> shared = new HashMap<>(); // never iterated
+    private final Map<Path, VirtualDirectory> directories = new HashMap<>(); // never iterated
     private final SplittableGenerator random;
     private final List<VirtualHost> hosts = new ArrayList<>();
     private final List<String> faults = new ArrayList<>();
@@ -54,7 +56,8 @@ final class VirtualNetwork {
     }
 
     VirtualHost addHost() {
-        hosts.add(new VirtualHost(simulation, time, shared, random.split()));
+        VirtualDisk disk = new VirtualDisk(simulation, time, directories);
+        hosts.add(new VirtualHost(simulation, time, shared, disk, random.split()));
         return hosts.getLast();
     }
 

@@ -17,6 +17,7 @@ import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StorageRecord;
+import dev.grapevine.store.SimulatedStorage;
 import dev.grapevine.store.StoreKey;
 import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.swim.KnownPeer;
@@ -66,7 +67,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     private volatile WriteAheadLog log;
     private volatile @Nullable Suspended suspended; // written on the event loop
     private @Nullable StateReplica state;
-    private @Nullable Map<StoreKey, byte[]> appended; // only in a simulation: the replicated state as the log has it
+    private @Nullable Map<StoreKey, byte[]> appended; // only in a simulation with real files: the replicated state as the log has it
 
     /**
      * Opens the store and recovers its contents.
@@ -75,9 +76,14 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
      * @throws UncheckedIOException if it is unusable or locked by another node
      */
     public NodeStore(Path directory, Duration fsyncInterval) {
+        this(directory, fsyncInterval, null);
+    }
+
+    /** @param simulated null for real files */
+    public NodeStore(Path directory, Duration fsyncInterval, @Nullable SimulatedStorage simulated) {
         this.directory = directory.toAbsolutePath();
         this.fsyncInterval = fsyncInterval;
-        log = WriteAheadLog.open(directory, fsyncInterval, recovered);
+        log = WriteAheadLog.open(directory, fsyncInterval, recovered, simulated);
         if (recovered.remove(SUSPENSION) != null) mark(null);
         for (StoreKey key : List.of(GENERATION, ADDRESSES, FENCING_TOKEN)) {
             byte[] value = recovered.remove(key);
@@ -98,7 +104,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
                 : Math.max(epochMillis, ByteBuffer.wrap(last).getLong() + 1);
         put(GENERATION, ByteBuffer.allocate(Long.BYTES).putLong(next).array());
         try {
-            log.flush().join();
+            log.flushAndWait();
         } catch (CompletionException e) {
             Throwable cause = e.getCause();
             throw new UncheckedIOException(

@@ -7,9 +7,11 @@ import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.core.PeerIdentity;
+import dev.grapevine.node.tasks.PeriodicTask;
 import dev.grapevine.runtime.BoundedRead;
 import dev.grapevine.runtime.CertificateReloader;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.SimulatedCertificates;
 import dev.grapevine.runtime.StreamTls;
 import dev.grapevine.runtime.TlsCredentials;
 import dev.grapevine.transport.engine.Admission;
@@ -20,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -32,7 +35,8 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
     private final TlsOptions options;
     private final Admission configured;
     private final boolean dials;
-    private final BoundedRead<List<String>> denyFile = new BoundedRead<>("its file system", this::readDenyFile);
+    private final BoundedRead<List<String>> denyFile;
+    private final @Nullable SimulatedCertificates simulated;
     private final CertificateReloader certificate;
     private Admission admission; // these two are used by one thread at a time
     private List<String> lastRead;
@@ -40,7 +44,9 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
     private volatile List<Reason> denyFileFailure = List.of();
 
     /** @throws IllegalArgumentException if there is no certificate, or the denylist cannot be read */
-    public MemberTls(String name, TlsOptions options, boolean dials) {
+    public MemberTls(String name, TlsOptions options, boolean dials, @Nullable SimulatedCertificates simulated) {
+        this.simulated = simulated;
+        denyFile = new BoundedRead<>("its file system", simulated != null, this::readDenyFile);
         this.name = name;
         this.options = options;
         configured = new Admission(
@@ -48,7 +54,8 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
         this.dials = dials;
         lastRead = readDenyFile();
         admission = configured.denying(lastRead);
-        certificate = new CertificateReloader(name, "this node's certificate", options.provider(), this::faultOf);
+        certificate =
+                new CertificateReloader(name, "this node's certificate", options.provider(), this::faultOf, simulated);
         identity = certificate.current().identity();
     }
 
@@ -77,8 +84,12 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
                 .describe(peer, failure);
     }
 
+    private long epochMillis() {
+        return simulated == null ? System.currentTimeMillis() : simulated.epochMillis();
+    }
+
     private boolean isExpired() {
-        return System.currentTimeMillis() > identity.notAfterMillis();
+        return epochMillis() > identity.notAfterMillis();
     }
 
     /** Returns the rules to start the machine with. */
@@ -86,6 +97,7 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
         return admission;
     }
 
+    @Override
     public PeerIdentity identity() {
         return identity;
     }
@@ -99,16 +111,20 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
     /** Polls until the driver is closed. */
     public void watch(Driver driver) {
         Consumer<TlsCommand> machine = command -> driver.submit(() -> command, outcome -> {});
-        certificate.watch(
-                () -> {
-                    if (driver.isSuspended()) return false; // no file may be open
-                    reloadDenyFile(machine);
-                    return true;
-                },
-                renewal -> {
-                    identity = certificate.current().identity();
-                    machine.accept(new TlsCommand.Reauthenticate(renewal.mayTrustFewer()));
-                });
+        BooleanSupplier beforeReload = () -> {
+            if (driver.isSuspended()) return false; // no file may be open
+            reloadDenyFile(machine);
+            return true;
+        };
+        Consumer<CertificateReloader.Renewal> onRenewal = renewal -> {
+            identity = certificate.current().identity();
+            machine.accept(new TlsCommand.Reauthenticate(renewal.mayTrustFewer()));
+        };
+        if (simulated == null) certificate.watch(beforeReload, onRenewal);
+        else
+            PeriodicTask.start(driver, driver.executor(), CertificateReloader.INTERVAL, () -> {
+                if (beforeReload.getAsBoolean()) certificate.reload(onRenewal);
+            });
         driver.closed().thenRun(certificate::close);
     }
 
@@ -147,7 +163,7 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
 
     /** Returns why a peer with the same settings would refuse this node; null if it would not. */
     private @Nullable String faultOf(TlsCredentials checked) {
-        Refusal refusal = admission.check(new TlsPeer(name, checked.identity()), System.currentTimeMillis());
+        Refusal refusal = admission.check(new TlsPeer(name, checked.identity()), epochMillis());
         return refusal == null ? checked.fault() : refusal.predicate();
     }
 }

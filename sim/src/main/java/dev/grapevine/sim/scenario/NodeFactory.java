@@ -2,7 +2,6 @@ package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
-import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.LruInterner;
 import dev.grapevine.membership.Tags;
@@ -29,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 /** Creates the node machines of a cluster. Host 7 runs the member {@code n7}. */
 final class NodeFactory implements MachineFactory {
     private static final String KNOWN_PEERS = "known-peers";
-    private static final PeerIdentity CERTIFICATE = new PeerIdentity("", List.of(), Long.MAX_VALUE);
     private static final long HANDSHAKE_NANOS = 6_000_000;
 
     private final Scenario scenario;
@@ -69,7 +67,7 @@ final class NodeFactory implements MachineFactory {
                 ? machine
                 : new SimulatedTls(
                         machine,
-                        peer -> CERTIFICATE,
+                        new SimulatedTls.Universal(),
                         () -> HANDSHAKE_NANOS,
                         start.random().split());
     }

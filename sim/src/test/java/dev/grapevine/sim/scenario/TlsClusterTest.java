@@ -74,6 +74,10 @@ class TlsClusterTest {
             this.tls = tls;
         }
 
+        NodeMachine node() {
+            return (NodeMachine) SimulatedTls.unwrap(tls);
+        }
+
         @Override
         public void handle(Input input, long nowNanos, Effects effects) {
             if (isBlocking && input instanceof Input.StreamConnected(long stream))
@@ -123,7 +127,7 @@ class TlsClusterTest {
                         TransportSettings.DEFAULT.withMode(mode).withTls(BY_NAME));
                 return new EgressFirewall(new SimulatedTls(
                         new NodeMachine(settings, start.random()),
-                        peer -> new PeerIdentity("", List.of(peer.host()), notAfterMillis),
+                        () -> new PeerIdentity("", List.of(start.address().host()), notAfterMillis),
                         () -> handshakeMillis * 1_000_000,
                         start.random().split()));
             }));
@@ -147,7 +151,7 @@ class TlsClusterTest {
         return sim.hosts().stream()
                 .map(Host::machine)
                 .filter(Objects::nonNull)
-                .map(machine -> ((EgressFirewall) machine).tls.node.membership().liveMembers())
+                .map(machine -> ((EgressFirewall) machine).node().membership().liveMembers())
                 .toList();
     }
 
@@ -222,7 +226,7 @@ class TlsClusterTest {
     void replayedPacketsAreIgnored() {
         PacketCapture capture = PacketCapture.on(sim, 5_000);
         cluster(3);
-        NodeMachine node = ((EgressFirewall) host(0).machine()).tls.node;
+        NodeMachine node = ((EgressFirewall) host(0).machine()).node();
         long before = node.transport().goodPackets();
         capture.replayAll(null, host(0).address());
         sim.runFor(Duration.ofMillis(100));
