@@ -533,6 +533,21 @@ class MembershipTest {
     }
 
     @Test
+    void aDelayedJoinFromBeforeAMemberSwappedItsAddressesKeepsItsGeneration() {
+        Address v6 = new Address(0xFD00L << 48, 1, 7000, true);
+        Member joiner = member(1).withAlternateAddress(v6);
+        Member swapped = member(1).withAddress(v6, 1).withAlternateAddress(address(1));
+        receive(1, new Update.Alive(swapped, 0));
+        receive(2, failed(1, 1)); // so no probe can show that it still runs
+        assertThat(status(1)).isEqualTo(Status.FAILED);
+
+        List<Effect> effects = receive(1, new Message.Join(joiner, address(0), 0));
+
+        assertThat(node.member("n1")).isEqualTo(swapped.withStatus(Status.FAILED, 1));
+        assertThat(messages(effects, Message.MemberRecord.class)).hasSize(1);
+    }
+
+    @Test
     void aRestartWithAnEarlierClockGetsAHigherGeneration() {
         addMembers(1, 2);
         // It may also be a delayed join of the known process, so the joiner gets the record and decides.
@@ -631,6 +646,21 @@ class MembershipTest {
                 .containsExactly(new Observation("n9", ProbeType.TCP, "", ProbeResult.REFUSED, -1, 12 * MS));
         assertThat(receive(2, failed(1, 0))).as("known already").isEmpty();
         assertThat(node.liveMembers()).isEqualTo(2);
+    }
+
+    @Test
+    void aMemberThatFailsAsAProbeBeginsIsNotReplacedByItsOwnAck() {
+        addMembers(1);
+        List<Effect> tick;
+        do tick = runUntil(node.nextDeadlineNanos());
+        while (messages(tick, Message.Ping.class).isEmpty());
+        assertThat(kinds(receive(2, failed(1, 0)))).containsExactly(Kind.FAILED);
+
+        now += MS;
+        List<Effect> acked = receive(1, new Message.Ack(sequence(findPing(tick, 1)), 0));
+
+        assertThat(acked).hasAtLeastOneElementOfType(Effect.RttMeasured.class);
+        assertThat(status(1)).isEqualTo(Status.FAILED);
     }
 
     @Test

@@ -53,6 +53,17 @@ class ProbeOutcomeTest {
     }
 
     @Test
+    void aMemberBehindANatMayAckFromAnotherPort() {
+        node.receive(address(1).withPort(40_000), new Message.Ack(probeSilentMember(), 0));
+
+        assertThat(node.effects(Effect.RttMeasured.class))
+                .extracting(Effect.RttMeasured::member)
+                .contains(member(1));
+        node.runFor(INTERVAL);
+        assertThat(node.status(1)).isEqualTo(Status.ALIVE);
+    }
+
+    @Test
     void aRelayBehindANatMayAckFromAnotherPort() {
         node.receive(address(2).withPort(40_000), new Message.Ack(probeSilentMember(), 0));
         assertThat(node.membership.provenRelay()).isEqualTo(member(2));

@@ -6,6 +6,7 @@ import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Membership.Input;
 import java.util.List;
@@ -80,6 +81,24 @@ class SeedDiscoveryTest {
         node.learnOf(member(1));
         resolveTo(1, 2);
         assertThat(isAwaitingSeeds()).isFalse();
+    }
+
+    @Test
+    void aJoinNamesTheKnownPeerEvenIfASeedOnceResolvedToItsAddress() {
+        node.command(new MemberCommand.Join(List.of(HOST)));
+        resolveTo(1);
+        assertThat(node.sentTo(address(1), Message.Join.class))
+                .extracting(Message.Join::receiver)
+                .containsExactly(0);
+        resolveTo();
+        node.effects.clear();
+
+        node.handle(new Input.KnownPeers(KnownPeer.of(member(1))));
+        node.runFor(LAN.seedRetryNanos());
+
+        assertThat(node.sentTo(address(1), Message.Join.class))
+                .extracting(Message.Join::receiver)
+                .containsOnly(MemberHashes.nameTag("n1"));
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.ORSet;
 import dev.grapevine.PNCounter;
 import dev.grapevine.ReplicationStatus;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Counters and sets expire, can be deleted, and do not grow with the number of members that have written them. */
 class CounterAndSetLifeTest {
@@ -156,6 +158,37 @@ class CounterAndSetLifeTest {
         replacePods(cluster, 12);
         second.heal();
         assertAllCount(cluster, 1012);
+    }
+
+    /** Of the minority's six former peers, three are also its seeds. */
+    @GrapevineTest(nodes = 7, seeds = 1)
+    void aRestartedMinorityFoldsNoChangesThatTheOthersHaveDeleted(SimulatedCluster cluster, @TempDir Path disks) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(disks.resolve("node-" + i)));
+        cluster.awaitJoined();
+        cluster.runFor(ofSeconds(2));
+        Fault first = cluster.partition(0);
+        counter(cluster.node(0)).add(1000).join(); // the oldest run, which the majority does not see
+        cluster.runFor(ofSeconds(1));
+        counter(cluster.node(1)).add(100).join();
+        cluster.runFor(ofSeconds(1));
+        Fault second = cluster.partition(0, 1, 2);
+        first.heal();
+        assertThat(counter(cluster.node(3)).value()).isEqualTo(100);
+        counter(cluster.node(3)).delete().join();
+        cluster.eventually(
+                "the minority notices, and so begins new runs",
+                ofSeconds(60),
+                () -> IntStream.range(0, 3).allMatch(i -> cluster.node(i).liveMembers() == 3));
+        for (int i = 0; i < 3; i++) counter(cluster.node(i)).add(1).join();
+        cluster.runFor(ofSeconds(2));
+        for (int i = 0; i < 3; i++) cluster.crash(i);
+        for (int i = 0; i < 3; i++) cluster.start(i);
+        cluster.runFor(ofSeconds(30));
+        assertThat(cluster.node(0).members()).as("none is listed as failed").hasSize(3);
+        assertThat(counter(cluster.node(0)).value()).isEqualTo(1103);
+
+        second.heal();
+        assertAllCount(cluster, 1003);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

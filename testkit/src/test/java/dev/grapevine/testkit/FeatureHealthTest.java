@@ -2,14 +2,18 @@ package dev.grapevine.testkit;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
+import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
+import dev.grapevine.RpcException;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry;
@@ -236,5 +240,49 @@ class FeatureHealthTest {
                         .orElseThrow()
                         .command())
                 .endsWith(" --cluster shop");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void anInitialSyncThatIsRetriedAfterEachTimeout(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).coldStartTimeout(Duration.ofHours(1)));
+        Fault partition = cluster.partition(0);
+        cluster.restart(0);
+        Grapevine node = cluster.node(0);
+        for (int i = 0; i < 5; i++)
+            assertThatThrownBy(node.initialSync(ofSeconds(5))::join).hasCauseInstanceOf(ClusterTimeoutException.class);
+        cluster.runFor(ofSeconds(1));
+        assertThat(node.health().reason(Kind.REPLICATION_FAILING).map(Reason::affected))
+                .contains(List.of("initialSync"));
+
+        partition.heal();
+        node.initialSync().join();
+        cluster.runFor(ofSeconds(1));
+        assertThat(node.health().has(Kind.REPLICATION_FAILING)).isFalse();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void callsThatFoundNoOwnerAreNotReportedOnceTheirRingHasRecovered(SimulatedCluster cluster) {
+        cluster.deploy(node -> {
+            node.ring("quote", RingOptions.exclusive(3));
+            return quote(node).onRequest(request -> request.respond(""));
+        });
+        cluster.runFor(ofSeconds(10));
+        Fault partition = cluster.partition(0);
+        cluster.runFor(ofSeconds(10));
+        Grapevine node = cluster.node(0);
+        for (int i = 0; i < 3; i++) {
+            assertThatThrownBy(quote(node).requestOwner("key", "")::join).hasCauseInstanceOf(RpcException.class);
+            cluster.runFor(ofSeconds(1));
+        }
+        assertThat(node.health().reasons()).anyMatch(reason -> reason.message().contains("quote keep failing"));
+
+        partition.heal();
+        Ring ring = node.ring("quote", RingOptions.exclusive(3));
+        cluster.eventually(
+                "the ring recovers",
+                ofSeconds(20),
+                () -> ring.unavailableReason().isEmpty());
+        cluster.runFor(ofSeconds(1));
+        assertThat(node.health().has(Kind.RING_UNAVAILABLE)).isFalse();
     }
 }

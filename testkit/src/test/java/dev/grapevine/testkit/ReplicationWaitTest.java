@@ -6,8 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
 import dev.grapevine.WriteResult;
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.sim.IpStack;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +61,59 @@ class ReplicationWaitTest {
         assertTimesOut(write(cluster).replicatedToQuorum(), "node-1", "node-2", "node-3", "node-4");
         for (int killed = 1; killed <= 4; killed++) cluster.node(0).forceLeave("node-" + killed);
         write(cluster).replicatedToQuorum().join();
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 1)
+    void membersThatWereReplacedDuringAPauseBlockNoWait(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        cluster.pause(0);
+        for (int i = 0; i < 2; i++) cluster.add().initialSync().join();
+        for (int i = 1; i < 5; i++) cluster.powerOff(i);
+        cluster.runFor(Duration.ofSeconds(30));
+        cluster.resume(0);
+        cluster.eventually("it lists old and new members", Duration.ofSeconds(10), () -> node.liveMembers() > 5);
+        cluster.awaitJoined();
+
+        assertThat(write(cluster).replicatedToAll().join().count()).isEqualTo(3);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aWaitFollowsAMemberToItsNewAddress(SimulatedCluster cluster) {
+        write(cluster).replicatedToAll().join();
+        Address moved = IpStack.IPV4.addresses(9).getFirst();
+        List<MemberChanged.Kind> changes = new ArrayList<>();
+        cluster.node(0).onMember(change -> changes.add(change.kind()));
+        cluster.simulation().move(cluster.host(1), moved);
+        cluster.node(1).setAdvertised(moved).join();
+        cluster.runFor(Duration.ofSeconds(2));
+        assertThat(cluster.node(0).member("node-1").map(Member::address)).contains(moved);
+        assertThat(changes).as("the live members stay the same").doesNotContain(MemberChanged.Kind.FAILED);
+
+        assertThat(write(cluster).replicatedToAll().join().count()).isEqualTo(2);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aTimeoutNamesAMemberThatIsGoneByThen(SimulatedCluster cluster) {
+        cluster.crash(1);
+        CompletableFuture<?> wait = write(cluster).replicatedTo(2);
+        cluster.awaitJoined();
+        cluster.node(0).forceLeave("node-1").join();
+        assertThat(wait).isNotDone();
+
+        assertTimesOut(wait, "node-1");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aWriteCanBeAwaitedWhileAnEarlierOneIsBeingReplacedByALargeValue(SimulatedCluster cluster) {
+        write(cluster).replicatedToAll().join();
+        cluster.simulation().bandwidth(cluster.host(1), 100_000);
+        LwwMap<String> map = cluster.node(0).state().lwwMap("config", Codec.STRING);
+        cluster.node(1).state().lwwMap("config", Codec.STRING).put("mode", "x".repeat(200_000));
+        cluster.runFor(Duration.ofMillis(500));
+        assertThat(map.get("mode")).as("the large value is on its way").contains("blue");
+
+        assertThat(map.put("other", "v").join().replicatedToAll().join().count())
+                .isEqualTo(2);
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)

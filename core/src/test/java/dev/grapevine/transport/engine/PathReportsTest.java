@@ -4,6 +4,7 @@ import static dev.grapevine.transport.engine.Delivery.BEST_EFFORT;
 import static dev.grapevine.transport.engine.TransportNet.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
@@ -58,6 +59,37 @@ class PathReportsTest {
     void aMoveEndsTheReportOnTheFormerAddress() {
         useARelay();
         net.update(b, b.self.withAddress(Members.address(9), 1));
+        assertThat(a.transport.degradedPaths()).isEmpty();
+    }
+
+    @Test
+    void thePathToAnAddressEndsWhenItsMemberReturnsWithItAsTheAlternate() {
+        a.losesUdpTo = to -> true;
+        a.send(b, 10, BEST_EFFORT);
+        net.run(10 * SECOND);
+        net.update(b, b.self.withStatus(Status.FAILED, 0));
+        assertThat(a.transport.usesTcp(b.address())).isTrue();
+
+        // The record of a failed member changes without an event.
+        Member swapped = b.self.withAddress(new Address(0xFD00L << 48, 2, 7000, true), 1)
+                .withAlternateAddress(b.address());
+        Member returned = swapped.withStatus(Status.ALIVE, 2);
+        for (Address address : returned.addresses()) net.members.put(address, returned);
+        a.act(t -> t.onMemberChanged(swapped, returned));
+        a.send(b, 10, BEST_EFFORT);
+        net.run(10 * SECOND);
+
+        assertThat(a.transport.degradedPaths()).isEmpty();
+    }
+
+    @Test
+    void aLeaveEndsTheReportEvenIfAFormerMemberIsStillListedAtThatAddress() {
+        useARelay();
+        net.members.put(
+                b.address(), Members.member(8).withAddress(b.address(), 0).withStatus(Status.LEFT, 1));
+
+        a.act(t -> t.onMemberChanged(b.self, b.self.withStatus(Status.LEFT, 1)));
+
         assertThat(a.transport.degradedPaths()).isEmpty();
     }
 
