@@ -58,6 +58,7 @@ final class GroupRunner implements GroupMachine.Output {
         machine = new GroupMachine(
                 node.name(),
                 ExtensionHost.of(node).heapBytes(),
+                ExtensionHost.of(node).limits(),
                 driver.nowNanos(),
                 new ReplicatedJobStore(node, ring.name(), this::later),
                 this);

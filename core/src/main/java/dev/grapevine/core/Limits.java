@@ -28,4 +28,14 @@ public record Limits(Map<Limit, Integer> shrunk) {
         Integer value = shrunk.get(limit);
         return value == null ? limit.defaultValue() : value;
     }
+
+    /** Returns whether {@code count} is at least the limit, and if so counts a crossing. */
+    public boolean isReached(Limit limit, long count) {
+        return limit.crossedIf(count >= get(limit));
+    }
+
+    /** Returns whether {@code count} is above the limit, and if so counts a crossing. */
+    public boolean isExceeded(Limit limit, long count) {
+        return limit.crossedIf(count > get(limit));
+    }
 }

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Recordable;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -13,11 +15,8 @@ import org.jspecify.annotations.Nullable;
  * takes a few bytes on the wire whatever its size. Immutable.
  */
 public final class MemberTree implements Recordable {
-    /** Up to this size all members are at the top: a second level would add a hop, and at best halve the busiest one's load. */
-    public static final int MAX_FLAT = 16;
-
     /** The tree without members. */
-    public static final MemberTree EMPTY = new MemberTree(List.of(), 0);
+    public static final MemberTree EMPTY = new MemberTree(List.of(), 0, Limits.DEFAULT);
 
     private static final int ROOT_ZONE = -1;
 
@@ -39,6 +38,7 @@ public final class MemberTree implements Recordable {
     public record Node(int position, BitSet subtree, int depth, String parent, List<String> children) {}
 
     private final List<? extends Peer> peers;
+    private final boolean isFlat;
     private final char[] positions; // by index in peers
     private final char[] indexes; // by position
     private final char[] ends; // by position
@@ -49,14 +49,16 @@ public final class MemberTree implements Recordable {
      * @param peers sorted by name, fewer than 65,535
      * @param salt gives different trees different gateways
      */
-    public MemberTree(List<? extends Peer> peers, long salt) {
+    public MemberTree(List<? extends Peer> peers, long salt, Limits limits) {
         this.peers = peers;
+        // In a small tree a second level would add a hop, and at best halve the busiest member's load.
+        isFlat = !limits.isExceeded(Limit.FLAT_TREE_MEMBERS, size());
         positions = new char[size()];
         indexes = new char[size()];
         ends = new char[size()];
         List<Integer> all = IntStream.range(0, size()).boxed().toList();
         SpanningTree<Integer> tree =
-                new SpanningTree<>(i -> peers.get(i).name(), i -> peers.get(i).zone(), SpanningTree.FANOUT, salt);
+                new SpanningTree<>(i -> peers.get(i).name(), i -> peers.get(i).zone(), limits.get(Limit.TREE_FANOUT), salt);
         place(tree, isFlat() ? all.stream().map(List::of).toList() : tree.branches(ROOT_ZONE, all), 0);
     }
 
@@ -79,7 +81,7 @@ public final class MemberTree implements Recordable {
 
     /** Returns whether all members are at the top. */
     public boolean isFlat() {
-        return size() <= MAX_FLAT;
+        return isFlat;
     }
 
     /** Returns the positions of all members. */

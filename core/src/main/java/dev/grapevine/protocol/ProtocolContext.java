@@ -1,6 +1,7 @@
 package dev.grapevine.protocol;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limits;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.membership.Member;
@@ -122,6 +123,11 @@ public interface ProtocolContext {
     /** Returns whether many small messages to one peer cost less if they are reliable, because those are batched. */
     default boolean batchesReliable() {
         return false;
+    }
+
+    /** Returns the internal limits, which never change. */
+    default Limits limits() {
+        return Limits.DEFAULT;
     }
 
     /** Returns what lets this node share values with the others in its JVM. */

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SpanningTree<T>(Function<T, String> nameOf, ToIntFunction<T> zoneOf, int fanout, long salt) {
     /** The fanout for small messages. */
-    public static final int FANOUT = 8;
+    public static final int FANOUT = Limit.TREE_FANOUT.defaultValue();
 
     /** A member's neighbors in a tree; the root has no parent. */
     public record Links<T>(@Nullable T parent, List<T> children) {}

@@ -1,6 +1,7 @@
 package dev.grapevine.query;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Timers;
@@ -96,9 +97,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         }
     }
 
-    private static final int MAX_RUNNING = 64;
     private static final int MAX_INCOMING = 1024;
-    private static final int BATCH_SIZE = 64;
     private static final long BATCH_INTERVAL_NANOS = 5_000_000;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
 
@@ -176,9 +175,9 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         checkName(start.name());
         checkTags(start.tags());
         checkTimeout(start.timeoutNanos());
-        if (running.size() >= MAX_RUNNING)
+        if (context.limits().isReached(Limit.RUNNING_QUERIES, running.size()))
             throw new CommandRejectedException(
-                    RejectionReason.OVERLOADED, "too many running queries: the limit is " + MAX_RUNNING);
+                    RejectionReason.OVERLOADED, "too many running queries: the limit is " + context.limits().get(Limit.RUNNING_QUERIES));
         long timeoutNanos = start.timeoutNanos() > 0
                 ? start.timeoutNanos()
                 : defaultTimeoutNanos(context.liveMembers(), gossipIntervalNanos);
@@ -242,7 +241,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
                 query.start.tags(),
                 query.start.payload());
         boolean direct = query.round < DIRECT_ROUNDS;
-        for (int sent = 0; sent < BATCH_SIZE && query.remainingRecipients.hasNext(); ) {
+        for (int sent = 0; query.remainingRecipients.hasNext() && !context.limits().isReached(Limit.QUERY_BATCH, sent); ) {
             String member = query.remainingRecipients.next();
             // A member that acked is reachable and only slow, so it needs no relay.
             if (query.responses.containsKey(member) || !direct && query.acknowledged.contains(member)) continue;

@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.protocol.SpanningTree;
 import dev.grapevine.ring.RingMessage.Agreed;
 import dev.grapevine.ring.RingMessage.Ready;
@@ -18,11 +19,6 @@ import org.jspecify.annotations.Nullable;
  * derives its own, and a report must be kept until its receiver has the same: otherwise each level would wait for a retry.
  */
 final class ClaimBarrier {
-    /** In smaller rings, direct claims cost as little and are faster. */
-    static final int MIN_MEMBERS = 65;
-
-    private static final SpanningTree<RingMembers.Live> TREE =
-            new SpanningTree<>(RingMembers.Live::member, SpanningTree.FANOUT, 0);
     // So that a lost report is repeated before claims take over.
     private static final long RETRY_NANOS = ClaimOwnership.SETTLE_NANOS / 2;
 
@@ -32,6 +28,11 @@ final class ClaimBarrier {
     private SpanningTree.@Nullable Links<RingMembers.Live> links; // for these members; null until they are needed
     private long reportNanos;
     private long lastRetryNanos;
+
+    /** In smaller rings, direct claims cost as little and are faster. */
+    static boolean isNeeded(RingMembers members, RingContext context) {
+        return context.limits().isExceeded(Limit.DIRECT_CLAIM_MEMBERS, members.live().size());
+    }
 
     /** Returns how long a round may take in a ring of this size. */
     static long patienceNanos(int members) {
@@ -70,7 +71,7 @@ final class ClaimBarrier {
             lastRetryNanos = now + patienceNanos(current.live().size());
         }
         members = current;
-        if (agreed != null || !isReleased || now < reportNanos || members.live().size() < MIN_MEMBERS) return;
+        if (agreed != null || !isReleased || now < reportNanos || !isNeeded(members, context)) return;
         if (members.indexOf(context.selfName()) < 0) return;
         boolean hasEstablished = isEstablished;
         for (RingMembers.Live child : links(context).children()) {
@@ -91,7 +92,8 @@ final class ClaimBarrier {
 
     private SpanningTree.Links<RingMembers.Live> links(RingContext context) {
         if (links == null) {
-            links = TREE.linksOf(context.selfName(), members.live());
+            links = new SpanningTree<>(RingMembers.Live::member, context.limits().get(Limit.TREE_FANOUT), 0)
+                    .linksOf(context.selfName(), members.live());
             // A report for the next list may come before this node has that list. Its sender repeats it.
             reports.keySet()
                     .retainAll(links.children().stream()

@@ -145,7 +145,7 @@ final class ClaimOwnership implements OwnershipStrategy {
         barrier.advance(members, holdings.isReleased(), isEstablished, context);
         if (isEstablished || !unavailableReason.isEmpty() || !isAnnounced(context)) return;
         hasStarted = true;
-        if (needsFreshGrants || members.live().size() < ClaimBarrier.MIN_MEMBERS) return;
+        if (needsFreshGrants || !ClaimBarrier.isNeeded(members, context)) return;
         if (firstClaimNanos == 0)
             firstClaimNanos = context.nowNanos()
                     + ClaimBarrier.patienceNanos(context.node().liveMembers());

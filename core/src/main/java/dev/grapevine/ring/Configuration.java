@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberTree;
@@ -169,9 +170,9 @@ record Configuration(
     }
 
     /** Returns the tree of the entries that do not vote. The voters are its root. */
-    MemberTree nonVoters() {
+    MemberTree nonVoters(Limits limits) {
         return new MemberTree(
-                entries.stream().filter(entry -> voterIndex(entry.id()) < 0).toList(), firstEpoch);
+                entries.stream().filter(entry -> voterIndex(entry.id()) < 0).toList(), firstEpoch, limits);
     }
 
     /** Returns the epoch that all entries must have released for the hand-off to be complete. */

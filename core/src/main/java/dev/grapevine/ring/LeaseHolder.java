@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Handoff.Progress;
@@ -20,6 +21,7 @@ final class LeaseHolder {
 
     private final Holdings holdings;
     private final MemberLease lease;
+    private final Limits limits;
     private final Map<Long, Slots> releasing = new HashMap<>(); // by process
     private Configuration configuration = Configuration.NONE;
     private @Nullable Entry entry;
@@ -42,9 +44,10 @@ final class LeaseHolder {
     private long session;
     private long lastSession;
 
-    LeaseHolder(Holdings holdings, MemberLease lease) {
+    LeaseHolder(Holdings holdings, MemberLease lease, Limits limits) {
         this.holdings = holdings;
         this.lease = lease;
+        this.limits = limits;
     }
 
     /** @param process this node's id */
@@ -234,7 +237,7 @@ final class LeaseHolder {
     GroupView groupView() {
         if (entry != null && members.isEmpty()) {
             members = configuration.entries().stream().map(Entry::name).toList();
-            tree = new MemberTree(configuration.entries(), ~configuration.firstEpoch());
+            tree = new MemberTree(configuration.entries(), ~configuration.firstEpoch(), limits);
         }
         return new GroupView(configuration.epoch(), members, tree, table, session);
     }

@@ -93,7 +93,7 @@ final class LeaseOwnership implements OwnershipStrategy {
         process = context.random().nextLong();
         voter = new Voter(process);
         lease = new MemberLease(time, context.random().nextInt());
-        holder = new LeaseHolder(holdings, lease);
+        holder = new LeaseHolder(holdings, lease, context.limits());
     }
 
     @Override
@@ -319,7 +319,7 @@ final class LeaseOwnership implements OwnershipStrategy {
         int index = configuration.voterIndex(process);
         if (index >= 0) voter.onConfiguration(configuration, context.nowNanos());
         proposer = index < 0 ? null : new Proposer(configuration, index, voter, lease, context.epochStep());
-        MemberTree tree = configuration.nonVoters();
+        MemberTree tree = configuration.nonVoters(context.limits());
         nonVoters = index < 0 ? MemberTree.EMPTY : tree;
         MemberTree.Node node = index >= 0 || tree.isFlat() ? null : tree.node(context.selfName());
         batcher = node == null

@@ -238,7 +238,7 @@ final class Proposer {
         Set<String> members = new TreeSet<>();
         for (Configuration configuration : List.of(current, next))
             for (Process process : configuration.voters()) members.add(process.name());
-        members.addAll(next.nonVoters().top());
+        members.addAll(next.nonVoters(context.limits()).top());
         for (Entry entry : current.entries())
             if (next.indexOf(entry.name()) < 0 && !chosen.evicted().contains(entry.id())) members.add(entry.name());
         for (String member : members) context.send(member, new Commit(List.of(chosen.next())));

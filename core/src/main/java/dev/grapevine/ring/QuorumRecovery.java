@@ -342,7 +342,7 @@ final class QuorumRecovery {
         if (entries.isEmpty()) return;
         Configuration first = Planner.first(epoch, entries);
         for (Process voter : first.voters()) context.send(voter.name(), new Commit(first));
-        for (String top : first.nonVoters().top()) context.send(top, new Commit(first));
+        for (String top : first.nonVoters(context.limits()).top()) context.send(top, new Commit(first));
     }
 
     long nextDeadlineNanos() {

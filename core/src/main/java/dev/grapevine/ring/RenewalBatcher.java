@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.protocol.Convergecast;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.RingMessage.BatchRenew;
@@ -22,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class RenewalBatcher {
     /** How long a request waits for the others. A subtree renews in step, so this only has to cover the timers' jitter. */
     private static final long LINGER_NANOS = 30_000_000;
-
-    private static final int MAX_REQUESTS = 64; // in one batch: several from each child
-    private static final int MAX_BATCHES = 64; // more than one per linger for the default lease
 
     /** A request from a child, or from this node. */
     record Request(Address from, BatchRenew body) {}
@@ -87,7 +85,7 @@ final class RenewalBatcher {
     void onRequest(Address from, BatchRenew request, RingContext context) {
         // A request for others was meant for an earlier member at this address. Its sender turns to the voters.
         if (!request.members().intersects(self.subtree())) return;
-        if (waiting.size() == MAX_REQUESTS || batches.size() == MAX_BATCHES) return; // so does this one's
+        if (context.limits().isReached(Limit.RENEWALS_PER_BATCH, waiting.size()) || context.limits().isReached(Limit.RENEWAL_BATCHES, batches.size())) return; // so does this one's
         waiting.add(new Request(from, request));
         next.add(request.members(), context.nowNanos());
     }

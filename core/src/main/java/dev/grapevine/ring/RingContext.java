@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limits;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.ProtocolContext;
 import java.util.random.RandomGenerator;
@@ -37,6 +38,10 @@ interface RingContext {
     /** Returns by how much each configuration raises the epoch. */
     default int epochStep() {
         return 1;
+    }
+
+    default Limits limits() {
+        return node().limits();
     }
 
     default long nowNanos() {

@@ -1,6 +1,8 @@
 package dev.grapevine.rpc;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.DeadlineHeap;
@@ -62,8 +64,6 @@ final class RpcChannel {
     /** The estimated memory of a queued request or response besides its payload. */
     static final int FRAME_OVERHEAD_BYTES = 512;
 
-    private static final int MAX_UNACKED_FRAMES = 16_384; // these stay, without their payloads, until they are acked
-
     // Send windows: the maximum payload bytes in flight, except for a single larger frame. The node buffers 2 to 4
     // MiB per peer's stream, and a socket's receive buffer holds the datagrams of a few peers.
     private static final long RELIABLE_WINDOW_BYTES = 1 << 20;
@@ -88,6 +88,7 @@ final class RpcChannel {
     Address address;
 
     private final String self;
+    private final int maxUnacked; // these stay, without their payloads, until they are acked
     private final FairShare<String> queued; // the unsent and unacked frames of all channels, by peer
     private final DeadlineHeap<TimerTask> timers;
     private final Alarm<TimerTask> alarm = new Alarm<>(this::flush);
@@ -116,8 +117,10 @@ final class RpcChannel {
             Session peerSession,
             Address address,
             DeadlineHeap<TimerTask> timers,
-            FairShare<String> queued) {
+            FairShare<String> queued,
+            Limits limits) {
         this.queued = queued;
+        maxUnacked = limits.get(Limit.UNACKED_RPC_FRAMES);
         this.self = self;
         this.session = session;
         this.peer = peer;
@@ -167,7 +170,7 @@ final class RpcChannel {
             fallbackUntilNanos = now + fallbackNanos;
             retransmitReliably();
         }
-        while (!unsent.isEmpty() && now >= backoffUntilNanos && unacked.size() < MAX_UNACKED_FRAMES) {
+        while (!unsent.isEmpty() && now >= backoffUntilNanos && !Limit.UNACKED_RPC_FRAMES.crossedIf(unacked.size() >= maxUnacked)) {
             Frame next = unsent.element();
             if (next.expiryNanos <= now) releasePayload(next);
             if (isReliable && inFlightBytes > 0 && inFlightBytes + next.bytes > RELIABLE_WINDOW_BYTES) break;

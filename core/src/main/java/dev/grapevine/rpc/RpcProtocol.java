@@ -297,7 +297,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Session session = previous != null && !previous.openedBlindly && peerSession.number() > 0
                 ? previous.session
                 : new Session(self.generation(), ++sessions);
-        RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers, queuedBytes);
+        RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers, queuedBytes, context.limits());
         channels.put(peer, channel);
         return channel;
     }

@@ -2,6 +2,7 @@ package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Member;
@@ -68,7 +69,6 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
         }
     }
 
-    private static final int WANTED_HOLDERS = 8; // everyone in a small cluster
     private static final int MAX_POLLED = 64;
     private static final int MAX_ADOPTED = 16_384;
     private static final long MIN_POLL_NANOS = 20_000_000;
@@ -186,10 +186,11 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
     private void poll(List<Item> items, ProtocolContext context, List<Effect<DrainMessage>> effects) {
         long now = context.nowNanos();
         nextPollNanos = now + Math.clamp((now - startNanos) / 2, MIN_POLL_NANOS, MAX_POLL_NANOS);
-        if (count(Kind.STAYING) < WANTED_HOLDERS && peers.size() < MAX_POLLED)
-            for (Address address : context.samplePeers(WANTED_HOLDERS)) peers.putIfAbsent(address, new Peer());
+        int wanted = context.limits().get(Limit.DRAIN_HOLDERS);
+        if (count(Kind.STAYING) < wanted && peers.size() < MAX_POLLED)
+            for (Address address : context.samplePeers(wanted)) peers.putIfAbsent(address, new Peer());
         // With a partial view the sample comes from the passive view, whose members may be long gone.
-        if (context.liveMembers() <= WANTED_HOLDERS)
+        if (!context.limits().isExceeded(Limit.DRAIN_HOLDERS, context.liveMembers()))
             for (Address address : context.freshSnapshot().livePeers()) peers.putIfAbsent(address, new Peer());
         DrainMessage request = new DrainMessage(Kind.REQUEST, items);
         peers.forEach((address, peer) -> {
@@ -256,7 +257,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
         // One copy is easily lost, and hard to find for those who still fetch from this node. So linger for more, but
         // only for as long again as the first took: a failed or slow member must not hold this node back.
         safeSinceNanos = Math.min(safeSinceNanos, now);
-        return holders >= Math.min(livePeers, WANTED_HOLDERS)
+        return holders >= Math.min(livePeers, context.limits().get(Limit.DRAIN_HOLDERS))
                 || now - safeSinceNanos >= Math.max(MIN_LINGER_NANOS, safeSinceNanos - startNanos);
     }
 

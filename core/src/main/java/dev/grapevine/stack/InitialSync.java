@@ -1,6 +1,7 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.CommandRejectedException;
@@ -41,8 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private static final int REQUIRED_RESPONSES = 3;
-    private static final int MAX_ALL_TO_ALL = 16; // up to this size every member may ask every other
-    private static final int MAX_OUTSTANDING = 64; // requests of a node that asks all, or the responses would swamp it
     private static final int MAX_WAITS = 1_000;
     private static final long NO_COMMAND = -1;
     private static final long CHECK_INTERVAL_NANOS = 20_000_000;
@@ -211,7 +210,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
 
     /** Returns whether another target fits. Neighbors in a partial view go without an event, and must not fill the room. */
     private static boolean makeRoom(Wait wait, ProtocolContext context) {
-        int limit = Math.max(context.liveMembers(), MAX_ALL_TO_ALL);
+        int limit = Math.max(context.liveMembers(), context.limits().get(Limit.ALL_TO_ALL_SYNC_MEMBERS));
         if (wait.targets.size() >= limit)
             wait.targets
                     .keySet()
@@ -257,7 +256,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             if (!asked.isEmpty()) silentPolls++;
             unanswered = new HashSet<>();
             for (Address peer : asked)
-                if (!hasResponded(peer) && unanswered.size() < MAX_ALL_TO_ALL) unanswered.add(peer);
+                if (!hasResponded(peer) && unanswered.size() < context.limits().get(Limit.ALL_TO_ALL_SYNC_MEMBERS)) unanswered.add(peer);
             asked.clear();
             for (Wait wait : waits)
                 wait.targets.forEach((peer, target) -> {
@@ -281,7 +280,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                     .map(identity -> context.member(identity.name()))
                     .filter(Objects::nonNull)
                     .filter(Member::isLive)
-                    .limit(MAX_ALL_TO_ALL) // each response makes room for the next
+                    .limit(context.limits().get(Limit.ALL_TO_ALL_SYNC_MEMBERS)) // each response makes room for the next
                     .forEach(member -> ask(member.address(), effects));
         if (!lacksResponses && inSyncMembers.isEmpty() && mayAskAll(context)) askAll(context, effects);
     }
@@ -300,7 +299,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private void askAll(ProtocolContext context, List<Effect<SyncMessage>> effects) {
         long outstanding = asked.stream().filter(peer -> !hasResponded(peer)).count();
         for (Address peer : context.snapshot().livePeers()) {
-            if (outstanding >= MAX_OUTSTANDING) return;
+            if (context.limits().isReached(Limit.OUTSTANDING_SYNC_REQUESTS, outstanding)) return;
             if (asked.contains(peer) || hasResponded(peer)) continue;
             ask(peer, effects);
             outstanding++;
@@ -326,7 +325,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
 
     // In a large cluster only the first member by name asks all others. It then vouches for them.
     private boolean mayAskAll(ProtocolContext context) {
-        if (context.liveMembers() <= MAX_ALL_TO_ALL) return true;
+        if (!context.limits().isExceeded(Limit.ALL_TO_ALL_SYNC_MEMBERS, context.liveMembers())) return true;
         if (waits.stream().allMatch(wait -> wait.targets.size() <= REQUIRED_RESPONSES)) return false;
         String self = context.self().name();
         return context.snapshot().members().stream()

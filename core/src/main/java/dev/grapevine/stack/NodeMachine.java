@@ -8,6 +8,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.Limits;
 import dev.grapevine.core.Machine;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
@@ -123,7 +124,7 @@ public final class NodeMachine implements Machine {
                 settings.tags(),
                 PROTOCOL,
                 PROTOCOL);
-        membership = new Membership(self, settings.membership(), random.split());
+        membership = new Membership(self, settings.membership(), settings.protocols().limits(), random.split());
         transport = new Transport(
                 new Transport.Config(
                         settings.cluster(),
@@ -673,6 +674,11 @@ public final class NodeMachine implements Machine {
         @Override
         public boolean hasNameConflict() {
             return membership.conflictingMember() != null;
+        }
+
+        @Override
+        public Limits limits() {
+            return settings.protocols().limits();
         }
 
         @Override

@@ -190,12 +190,14 @@ final class ProtocolDispatcher {
                 protocols.topicBufferBytes(),
                 protocols.bufferBytes(),
                 protocols.historyNanos(),
-                settings.membership().partialView());
+                settings.membership().partialView(),
+                protocols.limits());
         long period = settings.rumors().intervalNanos();
         // Probes already reveal differences, so the heartbeat is only a fallback.
         StateSettings stateSettings = new StateSettings(
                         period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond())
-                .limitedTo(protocols.bufferBytes());
+                .limitedTo(protocols.bufferBytes())
+                .withLimits(protocols.limits());
         RumorProtocol rumors =
                 new RumorProtocol(settings.rumors(), protocols.historyNanos(), protocols.bufferBytes(), random.split());
         Aggregator aggregates = new Aggregator(random.split());

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import java.util.Arrays;
@@ -10,13 +12,18 @@ import java.util.Arrays;
  * most deletes forgets its oldest.
  */
 final class CollectedDeletes {
-    static final int CAPACITY = 1024;
+    static final int CAPACITY = Limit.REMEMBERED_DELETES.defaultValue();
     private static final int KEY_BITS = 48; // of a hash; the others stand for the map
 
+    private final int capacity;
     private long[] hashes = {}; // ascending, so grouped by map
     private long[] timestamps = {};
     private int size;
     private long newest;
+
+    CollectedDeletes(Limits limits) {
+        capacity = limits.get(Limit.REMEMBERED_DELETES);
+    }
 
     private static long hash(StateKey key) {
         return Hash.of(key.namespace()) << KEY_BITS | key.hash() >>> Long.SIZE - KEY_BITS;
@@ -54,7 +61,7 @@ final class CollectedDeletes {
         if (at < 0) {
             at = -at - 1;
             if (size == hashes.length) {
-                hashes = Arrays.copyOf(hashes, Math.min(2 * size, CAPACITY) + 1);
+                hashes = Arrays.copyOf(hashes, Math.min(2 * size, capacity) + 1);
                 timestamps = Arrays.copyOf(timestamps, hashes.length);
             }
             shift(at, at + 1);
@@ -63,7 +70,7 @@ final class CollectedDeletes {
         }
         timestamps[at] = Math.clamp(timestamp, timestamps[at], Long.MAX_VALUE - 1); // leaves room for a later write
         newest = Math.max(newest, timestamp);
-        if (size > CAPACITY) evict();
+        if (Limit.REMEMBERED_DELETES.crossedIf(size > capacity)) evict();
     }
 
     private void evict() {

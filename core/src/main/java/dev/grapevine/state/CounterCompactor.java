@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.state.CounterState.Compaction;
 import dev.grapevine.wire.Hash;
@@ -17,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * CounterState#compact}), and the first of the view takes them once a watch has shown that all have the same.
  */
 final class CounterCompactor {
-
-    private static final int MAX_VISITED = 2048; // counters at once, so that probes are answered in between
-    private static final int MAX_STEPS = 256;
     private static final long ALL_LIVE = 2; // a bit of the agreement, since members may list different failed ones
 
     private final ReplicaContext context;
@@ -63,17 +61,18 @@ final class CounterCompactor {
         boolean allLive = (agreement & ALL_LIVE) != 0;
         List<Compaction> steps = new ArrayList<>();
         Iterator<String> remaining = candidates.iterator();
-        for (int visited = 0; remaining.hasNext() && steps.size() < MAX_STEPS; visited++) {
-            if (visited == MAX_VISITED) {
+        for (int visited = 0; remaining.hasNext(); visited++) {
+            if (context.limits.isReached(Limit.STEPS_PER_COMPACTION, steps.size())) break;
+            if (context.limits.isReached(Limit.COUNTERS_PER_COMPACTION, visited)) {
                 schedule(context.settings.intervalNanos() / 8);
                 break;
             }
             String namespace = remaining.next();
             Map<StateKey, Entry> entries = CounterState.entries(store, namespace);
-            if (entries.size() >= CounterState.RUNS_PER_FOLD) crowded.add(namespace);
+            if (entries.size() >= CounterState.runsPerFold(context.limits)) crowded.add(namespace);
             else crowded.remove(namespace);
             List<Compaction> own = CounterState.of(entries).stream()
-                    .map(view -> view.compact(this::isRunning, allLive))
+                    .map(view -> view.compact(this::isRunning, allLive, context.limits))
                     .filter(step -> !step.isEmpty())
                     .toList();
             if (!steps.addAll(own)) remaining.remove();

@@ -14,7 +14,6 @@ import java.util.TreeMap;
  */
 final class CounterLedger {
     private static final long MAX_FOLDS = 1L << 48;
-    private static final int KEPT_FOLDS = 16; // so that later totals of their runs still count
 
     /** @param fold the number of the fold that added the line */
     private record Line(long timestamp, long fold, CounterTotals totals) {
@@ -70,10 +69,14 @@ final class CounterLedger {
         lines.values().removeIf(line -> line.timestamp <= watermark);
     }
 
-    /** Begins a fold. Moves the oldest lines to the sum, up to one of the last {@value #KEPT_FOLDS} folds or a run that has an entry. */
-    void beginFold(List<CounterRun> withEntries) {
+    /**
+     * Begins a fold. Moves the oldest lines to the sum, up to one of the last folds or a run that has an entry.
+     *
+     * @param keptFolds how many keep their lines, so that later totals of their runs still count
+     */
+    void beginFold(List<CounterRun> withEntries, int keptFolds) {
         long end = Long.MAX_VALUE;
-        for (Line line : lines.values()) if (folds - line.fold < KEPT_FOLDS) end = Math.min(end, line.timestamp);
+        for (Line line : lines.values()) if (folds - line.fold < keptFolds) end = Math.min(end, line.timestamp);
         for (CounterRun run : withEntries) {
             Line line = lines.get(run.id());
             end = Math.min(end, line == null ? run.timestamp() : line.timestamp);

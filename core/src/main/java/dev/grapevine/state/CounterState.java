@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,13 +26,8 @@ public final class CounterState {
     public static final long MAX_DELTA = 1L << 40;
 
     /** The least number of ended runs that are folded at once. */
-    static final int RUNS_PER_FOLD = 4;
+    private static final int RUNS_PER_FOLD = 4;
 
-    /** The same while a member is failed. It may return with later totals, or with a delete of runs but not of their base. */
-    private static final int RUNS_PER_FOLD_WITH_FAILED_MEMBER = 64;
-
-    /** A run that has not ended is folded once this many later ones are, since it would hold back the watermark. */
-    private static final int MAX_LATER_RUNS = 32;
 
     /** A step of compaction: entries to delete, and perhaps a new ledger for the entry of {@code base}. */
     record Compaction(List<StateKey> deleted, @Nullable CounterRun base, CounterLedger ledger) {
@@ -66,6 +63,10 @@ public final class CounterState {
             else (isAbove ? open : late).add(run);
         }
         for (CounterRun run : folded) ledger.add(run.id(), run.timestamp(), run.totals());
+    }
+
+    static int runsPerFold(Limits limits) {
+        return Math.min(RUNS_PER_FOLD, limits.get(Limit.COUNTER_RUNS));
     }
 
     /** Returns a counter's entries, without tombstones. */
@@ -129,7 +130,7 @@ public final class CounterState {
      * @param isRunning whether the process of an origin is live
      * @param allLive whether no member is listed as failed
      */
-    Compaction compact(Predicate<Origin> isRunning, boolean allLive) {
+    Compaction compact(Predicate<Origin> isRunning, boolean allLive, Limits limits) {
         CounterLedger stored = base == null || base.ledger() == null ? new CounterLedger() : base.ledger();
         boolean isStored = ledger.isSameAs(stored);
         List<CounterRun> deleted = new ArrayList<>(revived);
@@ -137,7 +138,9 @@ public final class CounterState {
         deleted.remove(base);
         List<StateKey> deletedKeys = deleted.stream().map(CounterRun::key).toList();
         List<CounterRun> ended = ended(isRunning);
-        boolean folds = ended.size() >= (allLive ? RUNS_PER_FOLD : RUNS_PER_FOLD_WITH_FAILED_MEMBER);
+        // A failed member may return with later totals, or with a delete of runs but not of their base.
+        boolean folds = allLive ? ended.size() >= runsPerFold(limits) : limits.isReached(Limit.COUNTER_RUNS, ended.size());
+        int maxRuns = limits.get(Limit.COUNTER_RUNS);
         if (base == null || !folds && late.isEmpty() && (isStored || !allLive && base.ledger() == null))
             return new Compaction(deletedKeys, null, ledger);
 
@@ -147,10 +150,11 @@ public final class CounterState {
             List<CounterRun> withEntries = new ArrayList<>(folded);
             withEntries.remove(base);
             withEntries.addAll(open);
-            next.beginFold(withEntries);
+            next.beginFold(withEntries, Math.max(2, maxRuns / 4));
         } else if (!allLive) ended.clear();
+        // A run that has not ended is folded once many later ones are, since it would hold back the watermark.
         for (CounterRun run : open)
-            if (run.equals(base) || ledger.countAfter(run.timestamp()) >= MAX_LATER_RUNS) ended.add(run);
+            if (run.equals(base) || ledger.countAfter(run.timestamp()) >= Math.max(2, maxRuns / 2)) ended.add(run);
         for (CounterRun run : ended) next.add(run.id(), run.timestamp(), run.totals());
         for (CounterRun run : late) next.add(run.id(), nextTimestamp(), run.totals());
         return new Compaction(deletedKeys, base, next);

@@ -1,17 +1,18 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateCommand.Increment;
 import java.util.LinkedHashMap;
 
 /** Applies this node's changes of counters, each to the {@linkplain CounterRun run} that it has open. */
 final class CounterWriter {
-    private static final int MAX_CACHED = 1024;
     // About the time that others need to declare a paused member failed and to agree on a fold.
     private static final long LONG_PAUSE_NANOS = 10_000_000_000L;
 
     private final ReplicaContext context;
     private final StateStore store;
     private final Quotas quotas;
+    private final int maxCached;
     // The run that was last written, by namespace. Finding it otherwise reads those of all members.
     private final LinkedHashMap<String, StateKey> cached = new LinkedHashMap<>();
     private VersionVector ended = VersionVector.EMPTY;
@@ -21,6 +22,7 @@ final class CounterWriter {
         this.context = context;
         this.quotas = quotas;
         store = context.store;
+        maxCached = context.limits.get(Limit.CACHED_COUNTERS);
     }
 
     void onReplaced(StateKey key, Entry after) {
@@ -84,7 +86,7 @@ final class CounterWriter {
 
     private LocalWrite append(CounterRun run, Increment increment) {
         cached.put(run.key().namespace(), run.key());
-        if (cached.size() > MAX_CACHED) cached.pollFirstEntry();
+        if (Limit.CACHED_COUNTERS.crossedIf(cached.size() > maxCached)) cached.pollFirstEntry();
         return new LocalWrite(
                 run.key(),
                 context.sharedOrigin,

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.state.StateMessage.Delta;
@@ -21,8 +22,6 @@ import java.util.function.Predicate;
  * from one peer at a time, so each update arrives once. {@link PullResponder} is the other end.
  */
 final class DeltaPuller {
-    private static final int MAX_SOURCES = 32;
-    private static final int MAX_ORIGINS = 4096; // per source
     // After a held pull is answered, and before the writer takes this node for silent.
     private static final int KEEPALIVE_INTERVALS = PullResponder.HOLD_INTERVALS + 1;
     // A choice: more suits slower links, and leaves a dead source later.
@@ -89,7 +88,7 @@ final class DeltaPuller {
     void onOffer(Address from, Offer offer) {
         if (reconciliation.isRunning()) return; // it brings the same entries
         boolean isNew = !sources.containsKey(from);
-        if (isNew && sources.size() >= MAX_SOURCES) return;
+        if (isNew && context.limits.isReached(Limit.PULL_SOURCES, sources.size())) return;
         Source source = sources.getOrDefault(from, new Source());
         for (OriginVersion offered : offer.versions()) {
             if (offer.isBinding()
@@ -102,7 +101,7 @@ final class DeltaPuller {
                 known.wasOfferedAgain = true;
             }
 
-            if (!isWanted(offered, offer.isStream()) || source.origins.size() >= MAX_ORIGINS) continue;
+            if (!isWanted(offered, offer.isStream()) || context.limits.isReached(Limit.ORIGINS_PER_PULL, source.origins.size())) continue;
             if (!offer.isBinding() && !zoneFallback.admits(from, offered.origin())) continue;
             Wanted wanted = new Wanted();
             wanted.advancedNanos = context.nowNanos;

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -16,7 +17,6 @@ import java.util.function.Predicate;
  * </ol>
  */
 final class Expiry {
-    private static final int MAX_KEYS_PER_INPUT = 1_000; // so that probes are answered in between
     // A choice: how late a value may be hidden after a step of the wall clock.
     private static final long MAX_SLEEP_MILLIS = 1_000;
     // A choice: the two clocks may differ by this much without a step.
@@ -43,13 +43,13 @@ final class Expiry {
         long offsetMillis = context.clock.wallMillis() - context.nowNanos / 1_000_000;
         minOffsetMillis = deadlines.isEmpty() ? Long.MAX_VALUE : Math.min(minOffsetMillis, offsetMillis);
         if (deadlines.isEmpty()) return;
-        int remaining = MAX_KEYS_PER_INPUT;
+        int remaining = context.limits.get(Limit.EXPIRIES_PER_INPUT); // so that probes are answered in between
         for (StateKey key; remaining > 0 && (key = deadlines.firstDue()) != null; remaining--) {
             hide(key);
             purge(key, this::isOwnAndDue);
         }
         if (deadlines.hasWaited(TAKEOVER_NANOS)) remaining = purgeOverdue(remaining);
-        long sleepNanos = remaining == 0 ? 1 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
+        long sleepNanos = Limit.EXPIRIES_PER_INPUT.crossedIf(remaining == 0) ? 1 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
         context.timers.set(ReplicaContext.Timer.EXPIRE_VALUES, context.nowNanos + sleepNanos);
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.StateMessage.Pull;
 import java.util.ArrayList;
@@ -19,7 +20,6 @@ import java.util.function.Supplier;
  * once a window, and lets the follower close its gaps.
  */
 final class Followers {
-    private static final int MAX_FOLLOWERS = 64;
     // More than two held pulls. Then either end of a stream gives up on the other.
     static final int SILENT_INTERVALS = 2 * PullResponder.HOLD_INTERVALS + 1;
     // A choice, the same as for topics: it outlasts a long GC pause, and bounds a writer's stall.
@@ -111,7 +111,7 @@ final class Followers {
     void onPull(Address peer, Pull pull) {
         for (OriginVersion version : pull.versions()) {
             Key key = new Key(peer, version.origin());
-            if (context.isLocalOrigin(key.origin) && (followers.size() < MAX_FOLLOWERS || followers.containsKey(key)))
+            if (context.isLocalOrigin(key.origin) && (followers.containsKey(key) || !context.limits.isReached(Limit.FOLLOWERS, followers.size())))
                 onPull(followers.computeIfAbsent(key, absent -> new Follower(key.origin)), version);
         }
     }

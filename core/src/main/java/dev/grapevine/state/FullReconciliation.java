@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Entries;
@@ -39,9 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class FullReconciliation {
     private static final int CHUNK_BYTES = 128 << 10; // the timeout must allow for two of the largest messages
-    private static final int BATCH_BYTES = 32 << 10;
-    private static final int MAX_CHANGED_KEYS = 4096; // keys that may change on either side during a session
-    private static final int MAX_RESPONDER_SESSIONS = 64;
     private static final int MAX_MESSAGES_PER_INPUT = 8;
     private static final int KEEPALIVE_INTERVALS = 4; // under half the timeout of a peer, whatever its bandwidth limit
     private static final int BYTES_PER_KEEPALIVE = 64; // of the bandwidth limit, so that they take a fraction of it
@@ -105,6 +103,7 @@ final class FullReconciliation {
     private final StateStore store;
     private final SizeLimit limit;
     private final long timeoutNanos;
+    private final int maxChangedKeys; // on either side during a session
     private final IdMap ids;
     private final Reconciler reconciler;
     private final LinkedHashMap<SessionKey, ResponderSession> responderSessions = new LinkedHashMap<>(); // in turn
@@ -122,6 +121,7 @@ final class FullReconciliation {
         this.rounds = rounds;
         store = context.store;
         ids = store.ids;
+        maxChangedKeys = context.limits.get(Limit.KEYS_CHANGED_IN_RECONCILIATION);
         StateSettings settings = context.settings;
         timeoutNanos = 4 * settings.intervalNanos() + settings.transferNanos(CHUNK_BYTES);
         reconciler = new Reconciler(ids, timeoutNanos, context.random);
@@ -129,10 +129,10 @@ final class FullReconciliation {
 
     /** Updates the running sessions after an entry changed. */
     void onReplaced(StateKey key, Entry before) {
-        if (initiatorSession != null && !isMerging && initiatorSession.changed.size() <= MAX_CHANGED_KEYS)
+        if (initiatorSession != null && !isMerging && initiatorSession.changed.size() <= maxChangedKeys)
             initiatorSession.changed.add(key);
         for (ResponderSession session : responderSessions.values()) {
-            if (session.completed == null && session.changed.size() <= MAX_CHANGED_KEYS) session.changed.add(key);
+            if (session.completed == null && session.changed.size() <= maxChangedKeys) session.changed.add(key);
             if (session.unsent != null) session.unsent.onReplaced(key, before);
         }
     }
@@ -166,7 +166,7 @@ final class FullReconciliation {
 
     /** Requests the entries once the differences are known. */
     private void onDifferences(InitiatorSession session, Effect.Ended ended) {
-        if (ended.method() == Method.NONE || session.changed.size() > MAX_CHANGED_KEYS) {
+        if (ended.method() == Method.NONE || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())) {
             endSession(true);
             return;
         }
@@ -241,7 +241,7 @@ final class FullReconciliation {
         if (session.receivedCount != finished.sentCount()) return; // a batch was lost with its stream
         if (session.peerDigest.isEmpty())
             session.peerDigest = Arrays.stream(finished.digests()).findFirst();
-        if (session.changed.size() > MAX_CHANGED_KEYS || !finished.continues(session.peerDigest.orElse(0))) {
+        if (context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size()) || !finished.continues(session.peerDigest.orElse(0))) {
             endSession(true);
             return;
         }
@@ -284,7 +284,7 @@ final class FullReconciliation {
                 finished.collected().join(store.logs.retiredIn(finished.retired())));
         store.logs.adoptAges(finished.ages(), context.nowNanos);
         store.logs.adoptStarts(finished.starts());
-        store.logs.retired = store.logs.retired.merge(finished.retired());
+        store.logs.retired = store.logs.retired.merge(finished.retired(), context.limits);
         store.collectedDeletes.addAll(finished.deletes());
         endSession(hadGap && mayHaveGap());
         rounds.extend(false);
@@ -303,7 +303,7 @@ final class FullReconciliation {
         // The message may be a duplicate. The peer may use either response, so track changes since the first.
         if (before != null && before.completed == null) return;
         responderSessions.remove(sessionKey);
-        while (responderSessions.size() >= MAX_RESPONDER_SESSIONS) responderSessions.pollFirstEntry();
+        while (context.limits.isReached(Limit.RECONCILIATION_SESSIONS, responderSessions.size())) responderSessions.pollFirstEntry();
         responderSessions.put(sessionKey, new ResponderSession(context.nowNanos));
     }
 
@@ -311,7 +311,7 @@ final class FullReconciliation {
         ResponderSession session = responderSessions.get(new SessionKey(from, fetch.exchange()));
         // If too much has changed, the peer retries later. One that asks for all other entries needs no list of
         // changes.
-        if (session == null || session.changed.size() > MAX_CHANGED_KEYS && !fetch.allOthers()) return;
+        if (session == null || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size()) && !fetch.allOthers()) return;
         // A node initiates one session at a time, so it has abandoned any other that it fetched from.
         responderSessions
                 .entrySet()
@@ -414,7 +414,9 @@ final class FullReconciliation {
     private List<KeyedEntry> nextBatch(ResponderSession session, UnsentEntries unsent) {
         List<KeyedEntry> items = new ArrayList<>();
         int bytes = 0;
-        while (bytes < Math.min(BATCH_BYTES, session.creditBytes) && !unsent.isEmpty()) {
+        int maxBytes = context.limits.get(Limit.RECONCILIATION_BATCH_BYTES);
+        while (bytes < session.creditBytes && !unsent.isEmpty()) {
+            if (Limit.RECONCILIATION_BATCH_BYTES.crossedIf(bytes >= maxBytes)) break;
             KeyedEntry item = unsent.poll();
             if (item == null) continue;
             items.add(item);

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 final class GossipRounds {
     // Each round of pull squares the share of members that lack an update (Demers et al. 1987).
     private static final int REPAIR_ROUNDS = 3;
-    private static final int MAX_RECENT = 128; // about what a datagram holds
     private static final int MAX_TRACKED_REQUESTS = 100_000;
 
     private final ReplicaContext context;
@@ -60,7 +60,7 @@ final class GossipRounds {
     void onAdvanced(OriginLog log) {
         log.changedNanos = context.nowNanos;
         latestChanged.addFirst(log);
-        while (latestChanged.size() > MAX_RECENT || !isRecent(latestChanged.getLast())) latestChanged.removeLast();
+        while (context.limits.isExceeded(Limit.RECENT_ORIGINS, latestChanged.size()) || !isRecent(latestChanged.getLast())) latestChanged.removeLast();
         requestedUntilNanos.remove(log.origin.hash());
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.state.RetiredOrigins.Position;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ final class HistoryGuard {
     private final FullReconciliation reconciliation;
     private final ReplicationWaits waits;
     private final Runnable newGeneration;
+    private final int window;
 
     private @Nullable Position awaitsGeneration; // the position to skip to then
     private long startedNanos;
@@ -46,6 +48,7 @@ final class HistoryGuard {
         this.waits = waits;
         this.newGeneration = newGeneration;
         logs = context.store.logs;
+        window = context.limits.get(Limit.RETIRED_ORIGINS);
     }
 
     void onStart() {
@@ -75,7 +78,7 @@ final class HistoryGuard {
             }
             skipTo(peer);
         }
-        logs.retired = logs.retired.withHorizon(peer.horizon(), peer.horizonMillis());
+        logs.retired = logs.retired.withHorizon(peer.horizon(), peer.horizonMillis(), context.limits);
         if (peer.progress() > logs.position().progress()) catchUp(from, peer);
         return true;
     }
@@ -102,7 +105,7 @@ final class HistoryGuard {
     private boolean mayBeForgotten(OriginLog log, Position peer) {
         // A new process is younger than the horizon, whatever the wall clocks say.
         if (log.origin.equals(context.sharedOrigin)
-                && context.nowNanos - startedNanos < RetiredOrigins.WINDOW * NANOS_PER_STEP) return false;
+                && context.nowNanos - startedNanos < window * NANOS_PER_STEP) return false;
         return log.origin.shared() && log.startedMillis <= peer.horizonMillis();
     }
 
@@ -119,7 +122,8 @@ final class HistoryGuard {
      * behind a partition must not make its state look recent, or that of the cluster old.
      */
     void update(boolean isTick) {
-        if (logs.position().count() - RetiredOrigins.WINDOW <= logs.position().horizon()) {
+        long from = Math.max(logs.position().horizon(), -window); // a history starts with the default window
+        if (logs.position().count() - window <= from) {
             steppedNanos = context.nowNanos;
             if (!logs.hasNewRetirements()) return;
         }
@@ -129,9 +133,9 @@ final class HistoryGuard {
         long steps = (context.nowNanos - steppedNanos) / NANOS_PER_STEP;
         if (logs.position().horizon() != steppedHorizon) steps = 0; // a peer has taken them
         else if (steps == 0) return;
-        long horizon =
-                Math.min(logs.position().horizon() + steps, logs.position().count() - RetiredOrigins.WINDOW);
-        logs.retired = logs.retired.withHorizon(horizon, 0);
+        long horizon = Math.min(from + steps, logs.position().count() - window);
+        Limit.RETIRED_ORIGINS.crossedIf(horizon > Math.max(0, from));
+        logs.retired = logs.retired.withHorizon(horizon, 0, context.limits);
         steppedHorizon = logs.position().horizon();
         steppedNanos = context.nowNanos;
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,22 +16,23 @@ final class LwwTombstones {
     static final long GRACE_NANOS = 600_000_000_000L; // the bound of the guarantee members-converge
     // For the writes of a member that has returned: above the 35 s that the guarantees allow them.
     static final long CATCH_UP_NANOS = 60_000_000_000L;
-    static final int MAX_TOMBSTONES = 100_000;
-    private static final int SPARE_TOMBSTONES = 25_000; // the other members wait this much longer than the first
     // A choice: at most 100,000 deletes a second, with other inputs in between.
     private static final long BATCH_PAUSE_NANOS = 10_000_000;
-    private static final int BATCH_SIZE = 1_000;
 
     private final ReplicaContext context;
     private final LinkedHashMap<StateKey, Long> deletedAtNanos =
             new LinkedHashMap<>(); // when each delete arrived, oldest first
     private final long graceNanos;
+    private final int maxTombstones;
+    private final int batchSize;
     private long allLiveSinceNanos;
     private boolean allLive = true;
     private boolean isFirst = true; // of the live members
 
     LwwTombstones(ReplicaContext context) {
         this.context = context;
+        maxTombstones = context.limits.get(Limit.TOMBSTONES);
+        batchSize = context.limits.get(Limit.TOMBSTONES_PER_BATCH);
         graceNanos = GRACE_NANOS + Math.floorMod(context.nodeStateOrigin.hash(), GRACE_NANOS);
         context.store.forEach((key, entry) -> onReplaced(key, Entry.ABSENT, entry));
     }
@@ -59,7 +61,8 @@ final class LwwTombstones {
     }
 
     private int excess() {
-        return deletedAtNanos.size() - MAX_TOMBSTONES - (isFirst ? 0 : SPARE_TOMBSTONES);
+        int spare = isFirst ? 0 : Math.ceilDiv(maxTombstones, 4); // so that the first member usually acts alone
+        return deletedAtNanos.size() - maxTombstones - spare;
     }
 
     /** Returns whether the grace period since {@code sinceNanos} is over, and no member can still hold unreplicated updates. */
@@ -82,7 +85,7 @@ final class LwwTombstones {
         long dueNanos = Math.max(
                 nextRoundNanos, conversionNanos(deletedAtNanos.firstEntry().getValue()));
         int excess = excess();
-        if (excess > 0) dueNanos = excess > BATCH_SIZE ? context.nowNanos + BATCH_PAUSE_NANOS : nextRoundNanos;
+        if (excess > 0) dueNanos = excess > batchSize ? context.nowNanos + BATCH_PAUSE_NANOS : nextRoundNanos;
         // Never later than it is already, or a steady stream of deletes would postpone it for ever.
         ReplicaContext.Timer timer = ReplicaContext.Timer.EXPIRE_LWW_TOMBSTONES;
         context.timers.set(timer, Math.min(dueNanos, context.timers.deadlineNanos(timer)));
@@ -94,7 +97,9 @@ final class LwwTombstones {
         int excess = excess();
         for (Map.Entry<StateKey, Long> entry : deletedAtNanos.entrySet()) {
             boolean isDue = isGraceOver(entry.getValue()) && conversionNanos(entry.getValue()) <= context.nowNanos;
-            if (!isDue && expired.size() >= excess || expired.size() == BATCH_SIZE) break;
+            if (!isDue && expired.size() >= excess) break;
+            if (Limit.TOMBSTONES_PER_BATCH.crossedIf(expired.size() == batchSize)) break;
+            Limit.TOMBSTONES.crossedIf(!isDue);
             expired.add(entry.getKey());
         }
         for (StateKey key : expired) {

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.wire.Hash;
 import java.util.Collections;
 import java.util.NavigableMap;
@@ -15,9 +16,8 @@ import java.util.TreeMap;
  * most {@code requiredVersion}. Once {@code maxVersion} reaches {@code requiredVersion}, the log has no gaps.
  */
 final class OriginLog {
-    private static final int MAX_BUFFERED_RANGES = 64;
-
     final Origin origin;
+    private final int maxBufferedRanges;
     private final VersionIndex slots = new VersionIndex();
     private NavigableMap<Long, Long> bufferedRanges =
             Collections.emptyNavigableMap(); // ranges that arrived out of order
@@ -33,6 +33,11 @@ final class OriginLog {
     boolean ended; // the process has ended and will write no more
 
     OriginLog(Origin origin) {
+        this(origin, Limit.BUFFERED_RANGES.defaultValue());
+    }
+
+    OriginLog(Origin origin, int maxBufferedRanges) {
+        this.maxBufferedRanges = maxBufferedRanges;
         this.origin = origin;
     }
 
@@ -93,7 +98,7 @@ final class OriginLog {
      */
     void advance(long from, long to, long required) {
         if (from <= maxVersion) advance(to, required);
-        else if (required <= to && bufferedRanges.size() < MAX_BUFFERED_RANGES) {
+        else if (required <= to && !Limit.BUFFERED_RANGES.crossedIf(bufferedRanges.size() >= maxBufferedRanges)) {
             if (bufferedRanges.isEmpty()) bufferedRanges = new TreeMap<>();
             bufferedRanges.merge(from, to, Math::max);
         }

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Hash;
@@ -32,6 +34,7 @@ final class OriginLogRegistry {
     Interner interner = Interner.NONE; // for the origins
 
     private final long hashSecret;
+    private final int maxBufferedRanges;
     // The key is an Origin or its hash.
     private final RowTable<Object, OriginLog> logs = new RowTable<>() {
         @Override
@@ -56,7 +59,8 @@ final class OriginLogRegistry {
     private long created;
 
     /** Creates an empty registry. The secret protects against hash flooding, and affects no result or order. */
-    OriginLogRegistry(long hashSecret) {
+    OriginLogRegistry(long hashSecret, Limits limits) {
+        maxBufferedRanges = limits.get(Limit.BUFFERED_RANGES);
         this.hashSecret = hashSecret;
     }
 
@@ -83,7 +87,7 @@ final class OriginLogRegistry {
         OriginLog log = current(origin);
         if (log != null) return log;
         log = get(origin); // reactivates an archived log
-        if (log == null) log = new OriginLog(interner.intern(origin));
+        if (log == null) log = new OriginLog(interner.intern(origin), maxBufferedRanges);
         logs.add(tableHash(origin.hash()), log);
         created++;
         log.ended = hasEnded.test(origin);

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Encoded;
@@ -19,7 +20,6 @@ import java.util.Objects;
  * node packs the next, and other inputs get their turn in between.
  */
 final class PullResponder {
-    private static final int MAX_WAITING = 256;
     static final int HOLD_INTERVALS = 2; // outlasts a stream, which ends after one interval without writes
     private static final int STEP_BYTES = 64 << 10;
     private static final int MAX_STEPS_PER_INPUT = 8;
@@ -53,7 +53,7 @@ final class PullResponder {
     }
 
     private void add(Address from, int pullId, int maxBytes, Map<Long, Long> versions) {
-        if (waiting.size() >= MAX_WAITING && !waiting.containsKey(from)) return; // the peer asks another one
+        if (context.limits.isReached(Limit.WAITING_PULLS, waiting.size()) && !waiting.containsKey(from)) return; // the peer asks another one
         long untilNanos = context.nowNanos + HOLD_INTERVALS * context.settings.intervalNanos();
         waiting.put(from, new Waiting(pullId, maxBytes, versions, untilNanos));
     }

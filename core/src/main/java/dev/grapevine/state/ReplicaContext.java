@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.ProtocolContext;
 import java.util.LinkedHashSet;
@@ -30,6 +31,7 @@ final class ReplicaContext {
     }
 
     final StateSettings settings;
+    final Limits limits;
     final RandomGenerator random;
     final StateStore store;
     final Timers<Timer> timers = new Timers<>();
@@ -54,6 +56,7 @@ final class ReplicaContext {
             StateStore store,
             Consumer<StateEvent> events) {
         this.settings = settings;
+        limits = settings.limits();
         this.random = random;
         this.store = store;
         this.events = events;

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Timers;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class ReplicationWaits {
     private static final String SET_ASIDE =
             "the write was set aside: this node was away for longer than its peers remember";
-    private static final int MAX_WAITS = 10_000;
-    private static final int MAX_WATCHES = 8; // in flight for one queue
 
     /** Waits that need other members do not share a queue: a silent member stalls only those that need it. */
     private record Goal(Origin origin, int members) {}
@@ -82,9 +81,9 @@ final class ReplicationWaits {
             throw new CommandRejectedException(
                     RejectionReason.UNAVAILABLE,
                     "cannot wait for " + members + " replicas: only " + context.view.size() + " members are live");
-        if (timeouts.size() >= MAX_WAITS)
+        if (context.limits.isReached(Limit.REPLICATION_WAITS, timeouts.size()))
             throw new CommandRejectedException(
-                    RejectionReason.OVERLOADED, "too many pending replication waits: the limit is " + MAX_WAITS);
+                    RejectionReason.OVERLOADED, "too many pending replication waits: the limit is " + context.limits.get(Limit.REPLICATION_WAITS));
         add(
                 new Wait(id, new Goal(origin, members), version, viewChanges),
                 context.nowNanos + Math.clamp(command.timeoutNanos(), 0, Long.MAX_VALUE / 4));
@@ -180,7 +179,7 @@ final class ReplicationWaits {
         context.schedule(
                 ReplicaContext.Timer.WATCH, context.nowNanos + intervalNanos); // no input announces a cold start
         long highest = queue.waits.last().version;
-        if (queue.watches.size() >= MAX_WATCHES
+        if (context.limits.isReached(Limit.WATCHES_PER_WAIT, queue.watches.size())
                 || queue.watches.ceilingKey(highest) != null
                 || context.view.isFull(acked.membersWith(goal.origin, highest))) return;
         List<Address> followers = spreader.pullingFollowers(goal.origin);

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.wire.Fields;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -17,13 +19,11 @@ import java.util.Map;
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record RetiredOrigins(Position position, long[] rows) {
-    /** How far the horizon stays behind. */
-    static final int WINDOW = 400;
+    /** How far the horizon stays behind at most. */
+    private static final int WINDOW = Limit.RETIRED_ORIGINS.defaultValue();
 
     static final RetiredOrigins NONE = new RetiredOrigins(Position.START, new long[0]);
 
-    // Kept beyond the horizon, because a replica that was apart has counted retirements of its own.
-    private static final int MARGIN = 100;
     private static final int COLUMNS = 3;
     private static final long MAX_COUNT = 1L << 48;
 
@@ -84,9 +84,9 @@ record RetiredOrigins(Position position, long[] rows) {
     }
 
     /** Returns the longer of two histories, followed by the retirements that only the other one has. */
-    RetiredOrigins merge(RetiredOrigins other) {
+    RetiredOrigins merge(RetiredOrigins other, Limits limits) {
         if (other.position.count < position.horizon || position.count < other.position.horizon) return this;
-        if (other.position.progress() > position.progress()) return other.merge(this);
+        if (other.position.progress() > position.progress()) return other.merge(this, limits);
         Map<Long, Long> known = new HashMap<>(); // never iterated
         for (int at = 0; at < rows.length; at += COLUMNS) known.put(rows[at], rows[at + 1]);
         long[] added = new long[other.rows.length];
@@ -96,15 +96,17 @@ record RetiredOrigins(Position position, long[] rows) {
             System.arraycopy(other.rows, at, added, length, COLUMNS);
             length += COLUMNS;
         }
-        return append(added, length).withHorizon(other.position.horizon, other.position.horizonMillis);
+        return append(added, length).withHorizon(other.position.horizon, other.position.horizonMillis, limits);
     }
 
     /** Advances the horizon, at most to {@link Position#count}, and forgets what lies well before it. */
-    RetiredOrigins withHorizon(long horizon, long horizonMillis) {
+    RetiredOrigins withHorizon(long horizon, long horizonMillis, Limits limits) {
         if (horizon <= position.horizon) return this;
         long millis = Math.max(horizonMillis, position.horizonMillis);
         for (int at = 0; at < offsetAfter(horizon); at += COLUMNS) millis = Math.max(millis, rows[at + 2]);
-        long[] kept = Arrays.copyOfRange(rows, offsetAfter(horizon - MARGIN), rows.length);
+        // Some are kept beyond the horizon, because a replica that was apart has counted retirements of its own.
+        int margin = Math.ceilDiv(limits.get(Limit.RETIRED_ORIGINS), 4);
+        long[] kept = Arrays.copyOfRange(rows, offsetAfter(horizon - margin), rows.length);
         return new RetiredOrigins(new Position(position.count, kept.length / COLUMNS, horizon, millis), kept);
     }
 

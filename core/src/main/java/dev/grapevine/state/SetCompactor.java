@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
@@ -10,15 +11,16 @@ import java.util.TreeSet;
  * outlasts, as a later add would have. It spares the last of all siblings, so that two members cannot remove each other's.
  */
 final class SetCompactor {
-    private static final int MAX_ENDED_SIBLINGS = 4;
     private static final Comparator<Sibling> BY_END =
             Comparator.comparingLong(SetCompactor::endMillis).thenComparing(Comparator.naturalOrder());
 
     private final ReplicaContext context;
+    private final int maxEndedSiblings;
     private final TreeSet<StateKey> candidates = new TreeSet<>();
 
     SetCompactor(ReplicaContext context) {
         this.context = context;
+        maxEndedSiblings = context.limits.get(Limit.ENDED_SET_SIBLINGS);
     }
 
     private static long endMillis(Sibling sibling) {
@@ -26,7 +28,7 @@ final class SetCompactor {
     }
 
     void onReplaced(StateKey key, Entry after) {
-        if (after.siblings().size() > MAX_ENDED_SIBLINGS
+        if (after.siblings().size() > maxEndedSiblings
                 && Namespaces.isSet(key)
                 && after.hasValueOf(context.sharedOrigin)) candidates.add(key);
     }
@@ -44,7 +46,7 @@ final class SetCompactor {
                     .skip(1)
                     .filter(sibling -> context.members.hasEnded(sibling.origin()) && endMillis(sibling) <= ownEndMillis)
                     .toList();
-            if (replaced.size() < MAX_ENDED_SIBLINGS) continue;
+            if (!context.limits.isReached(Limit.ENDED_SET_SIBLINGS, replaced.size())) continue;
             context.store.purge(context.sharedOrigin, key, replaced, null);
             context.onLocalWrite(context.sharedOrigin);
         }

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.BitSet;
 import java.util.List;
@@ -10,8 +11,6 @@ import org.jspecify.annotations.Nullable;
  * member of the view does this; the others take over after staggered delays.
  */
 final class StabilityTracker {
-    private static final int MAX_TARGET_ORIGINS = 64; // in one watch, which must fit a datagram
-
     private final ReplicaContext context;
     private final Outbox outbox;
     private final Watches watches;
@@ -47,7 +46,8 @@ final class StabilityTracker {
         long delayNanos = rank == 0 ? 0 : collectNanos * (2 + Math.min(rank, 16));
         if (context.nowNanos - garbageSinceNanos < delayNanos || watches.isRunning(watch) || collector.isSweeping())
             return;
-        VersionVector target = collector.requiredVersions(MAX_TARGET_ORIGINS);
+        // The watch must fit a datagram.
+        VersionVector target = collector.requiredVersions(context.limits.get(Limit.ORIGINS_PER_COLLECTION));
         if (target.size() > 0) watch = watches.start(target, 0, new BitSet(), this::onAcks);
     }
 

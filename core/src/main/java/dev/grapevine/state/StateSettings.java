@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limits;
+
 /**
  * Intervals and limits of state replication.
  *
@@ -8,7 +10,7 @@ package dev.grapevine.state;
  * @param bytesPerSecond average bandwidth limit, {@code >= 1024}; {@link #UNLIMITED} for none
  * @param maxBytes the memory for application data; see {@link SizeLimit}
  */
-public record StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes) {
+public record StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes, Limits limits) {
     /** The {@link #bytesPerSecond} with which only the network and the receivers set the pace. */
     public static final long UNLIMITED = Long.MAX_VALUE;
 
@@ -28,9 +30,19 @@ public record StateSettings(long intervalNanos, long heartbeatNanos, long bytesP
         if (!valid) throw new IllegalArgumentException(message);
     }
 
+    /** Creates settings with the default limits. */
+    public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes) {
+        this(intervalNanos, heartbeatNanos, bytesPerSecond, maxBytes, Limits.DEFAULT);
+    }
+
     /** Creates settings for up to 256 MiB. */
     public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond) {
         this(intervalNanos, heartbeatNanos, bytesPerSecond, MAX_BYTES);
+    }
+
+    /** Returns a copy with different {@link #limits}. */
+    public StateSettings withLimits(Limits shrunk) {
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, maxBytes, shrunk);
     }
 
     /**
@@ -38,7 +50,7 @@ public record StateSettings(long intervalNanos, long heartbeatNanos, long bytesP
      */
     public StateSettings limitedTo(long bufferBytes) {
         long bytes = Math.min(maxBytes, 4 * bufferBytes);
-        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, bytes);
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, bytes, limits);
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.state.reconcile.IdMap;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -41,19 +43,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateStore {
     private static final int MAX_DESCRIBED_KEYS = 10;
-    /** Up to this many entries can be indexed within one pass of the event loop. */
-    private static final int MAX_UNINDEXED = 1 << 14;
 
     final VisibleEntries visible;
     final IdMap ids; // the row id of each merged entry, by its id; empty until indexIds
     final OriginLogRegistry logs;
     final TombstoneCollector collector;
     final SiblingLimit siblingLimit = new SiblingLimit();
-    final CollectedDeletes collectedDeletes = new CollectedDeletes();
+    final CollectedDeletes collectedDeletes;
     Listener listener = (key, before, after) -> {};
     private final TreeSet<StateKey> deletesToRepeat =
             new TreeSet<>(); // keys whose version vector lacks the write that replaced a value
 
+    private final int maxUnindexed; // so many entries can be indexed within one pass of the event loop
     private boolean hasIds;
 
     /** Notified of each change to a key's entry. */
@@ -68,10 +69,16 @@ public final class StateStore {
     }
 
     StateStore(int spareOrigins, long hashSecret) {
+        this(spareOrigins, hashSecret, Limits.DEFAULT);
+    }
+
+    StateStore(int spareOrigins, long hashSecret, Limits limits) {
+        maxUnindexed = limits.get(Limit.UNINDEXED_ENTRIES);
+        collectedDeletes = new CollectedDeletes(limits);
         visible = new VisibleEntries(hashSecret);
         ids = new IdMap(hashSecret);
-        logs = new OriginLogRegistry(hashSecret);
-        collector = new TombstoneCollector(this, spareOrigins);
+        logs = new OriginLogRegistry(hashSecret, limits);
+        collector = new TombstoneCollector(this, spareOrigins, limits);
     }
 
     // ---- visible state ----
@@ -412,7 +419,7 @@ public final class StateStore {
         }
         collector.onChanged(key, after);
         visible.put(rowId, key, before.isAbsent() ? visible.table.entry(rowId) : before, after); // it may be inherited
-        if (!hasIds && size() + tombstones() > MAX_UNINDEXED) indexIds();
+        if (!hasIds && Limit.UNINDEXED_ENTRIES.crossedIf(size() + tombstones() > maxUnindexed)) indexIds();
 
         listener.onReplaced(key, before, after);
     }

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,10 +20,9 @@ final class TombstoneCollector {
     private static final int MAX_ENDED_ORIGINS =
             2; // ended origins that a vector may list before it is pruned without waiting for all members
 
-    static final int MAX_KEYS_PER_STEP = 2048; // so that probes are answered in between
-
     private final StateStore store;
     private final int spareOrigins;
+    private final int maxKeysPerStep; // so that probes are answered in between
     private final TreeMap<StateKey, Boolean> candidates = new TreeMap<>(); // true for a tombstone
     private final TreeSet<StateKey> overlong = new TreeSet<>(); // the candidates with too many ended origins
     private final ArrayDeque<StateKey> sweep = new ArrayDeque<>(0); // those that the current sweep has yet to visit
@@ -30,7 +31,8 @@ final class TombstoneCollector {
     private VersionVector stable = VersionVector.EMPTY;
     private int tombstones; // counted as they change, since every write reads it
 
-    TombstoneCollector(StateStore store, int spareOrigins) {
+    TombstoneCollector(StateStore store, int spareOrigins, Limits limits) {
+        maxKeysPerStep = limits.get(Limit.KEYS_PER_SWEEP);
         this.store = store;
         this.spareOrigins = spareOrigins;
     }
@@ -92,10 +94,10 @@ final class TombstoneCollector {
         for (StateKey key : candidates.keySet()) {
             VersionVector vector = store.entryOf(key).context();
             if (!store.hasSeen(vector)) continue;
-            if (required.size() + vector.size() > maxOrigins && required.size() > 0) break;
+            if (Limit.ORIGINS_PER_COLLECTION.crossedIf(required.size() + vector.size() > maxOrigins && required.size() > 0)) break;
             for (int i = 0; i < vector.size(); i++)
                 required = required.with(vector.origin(i), store.visibleVersion(vector.origin(i)));
-            if (++sampled == MAX_KEYS_PER_STEP) break; // a later round finds further origins
+            if (++sampled == maxKeysPerStep) break; // a later round finds further origins
         }
         return required;
     }
@@ -115,7 +117,7 @@ final class TombstoneCollector {
     /** Continues the sweep. Returns the number of entries that it has collected. */
     int step() {
         List<StateKey> keys = new ArrayList<>();
-        while (isSweeping() && keys.size() < MAX_KEYS_PER_STEP) keys.add(sweep.remove());
+        while (isSweeping() && !Limit.KEYS_PER_SWEEP.crossedIf(keys.size() >= maxKeysPerStep)) keys.add(sweep.remove());
         return collectMatching(keys, vector -> vector.isCoveredBy(stable::covers));
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
@@ -25,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * of the members that are still missing.
  */
 final class Watches {
-
-    private static final int MAX_FORWARDED = 1024;
     // A choice between traffic to a silent member and the delay once it is back.
     private static final int MAX_RETRY_INTERVALS = 10;
     // The first failures are likelier to be lost packets than a silent member.
@@ -144,8 +143,9 @@ final class Watches {
         LiveView view = context.view;
         Member self = context.members.live().get(view.selfIndex());
         SpanningTree<Integer> tree =
-                new SpanningTree<>(context.members.live()::get, SpanningTree.FANOUT, context.sharedOrigin.hash());
+                new SpanningTree<>(context.members.live()::get, context.limits.get(Limit.TREE_FANOUT), context.sharedOrigin.hash());
         for (List<Integer> branch : tree.branches(self.zone().hashCode(), view.othersIn(members))) {
+            Limit.TREE_FANOUT.crossedIf(branch.size() > 1);
             BitSet bits = new BitSet();
             branch.forEach(bits::set);
             sender.accept(
@@ -175,7 +175,7 @@ final class Watches {
             Forwarded next = new Forwarded(
                     from, message, new Convergecast(bits, intervalNanos / 2), context.nowNanos + FORWARDED_TTL_NANOS);
             forwarded.putLast(message.id(), next);
-            if (forwarded.size() > MAX_FORWARDED)
+            if (context.limits.isExceeded(Limit.FORWARDED_WATCHES, forwarded.size()))
                 timers.cancel(forwarded.pollFirstEntry().getKey());
             BitSet acks = known == null ? new BitSet() : known.acks.reported();
             if (hasReached(message) && (message.agreement() == 0 || agrees.test(message.agreement())))

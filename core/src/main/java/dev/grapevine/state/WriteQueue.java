@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.protocol.Protocol.Effect;
@@ -14,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Applies local writes in order. They wait here while {@link Followers} are too far behind, except for control data. */
 final class WriteQueue {
-    private static final int MAX_WRITES_PER_INPUT = 2048; // so that probes are answered in between
     private static final long MAX_CREDIT_BYTES = 4 << 20; // 10,000 small writes, which the event loop applies at once
     private static final int DELTA_OVERHEAD_BYTES = 24;
     private static final int MAX_GROWTH_PER_QUEUED_BYTE = 2; // a long key with a deadline, in a new collection
@@ -90,7 +90,7 @@ final class WriteQueue {
     void admit() {
         if (queue.isEmpty()) return;
         long allowedBytes = followers.allowedBytes();
-        admit(allowedBytes, MAX_WRITES_PER_INPUT);
+        admit(allowedBytes, context.limits.get(Limit.WRITES_PER_INPUT)); // so that probes are answered in between
         long retryNanos = allowedBytes > 0 ? 1 : context.settings.intervalNanos(); // a pull ends the wait sooner
         if (!queue.isEmpty()) context.schedule(ReplicaContext.Timer.ADMIT, context.nowNanos + retryNanos);
     }
@@ -98,7 +98,7 @@ final class WriteQueue {
     private void admit(long bytes, int writes) {
         for (Queued first; (first = queue.peek()) != null; complete(queue.remove())) {
             for (int i = first.outcomes().size(); i < first.updates().size(); i++) {
-                if (bytes <= 0 || writes-- == 0) return;
+                if (bytes <= 0 || Limit.WRITES_PER_INPUT.crossedIf(writes-- == 0)) return;
                 Update update = first.updates().get(i);
                 bytes -= update.queuedBytes();
                 queuedBytes -= update.queuedBytes();

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.SpanningTree;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteSpreader {
     private static final int FANOUT = 4;
-    private static final long TRICKLE_BYTES_PER_SECOND = 128 << 10; // above it, TCP costs less than datagrams
     private static final int MIN_BATCH_BYTES = 1024; // a batch costs each member a packet, however small it is
     private static final int BROADCAST_HEADER_BYTES = 40;
 
@@ -35,7 +35,7 @@ final class WriteSpreader {
 
     /** The writes of one origin. A flood of shared writes does not delay node state. */
     private final class Writer {
-        final ByteBudget trickle = new ByteBudget(TRICKLE_BYTES_PER_SECOND, context.settings.intervalNanos());
+        final ByteBudget trickle = new ByteBudget(context.limits.get(Limit.BROADCAST_BYTES_PER_SECOND), context.settings.intervalNanos());
         long spreadVersion; // the last one that was broadcast or offered
         long batchBytes;
         boolean isLeftToGossip; // some writes since the last round were neither broadcast nor streamed
@@ -71,7 +71,6 @@ final class WriteSpreader {
      * @return whether they were broadcast
      */
     boolean spread() {
-
         boolean wasBroadcast = true;
         for (Origin origin : context.localOrigins()) {
             OriginLog log = store.logs.get(origin);
@@ -80,7 +79,7 @@ final class WriteSpreader {
             followers.onWrite(
                     origin, log.maxVersion, 0); // the replica's own updates, such as purges, fill the window too
 
-            boolean isTrickle = writer.trickle.available(context.nowNanos) > 0;
+            boolean isTrickle = !Limit.BROADCAST_BYTES_PER_SECOND.crossedIf(writer.trickle.available(context.nowNanos) <= 0);
             if (isTrickle)
                 writer.trickle.spend(Math.clamp(writer.batchBytes, MIN_BATCH_BYTES, (long) writer.trickle.capacity()));
             writer.batchBytes = 0;

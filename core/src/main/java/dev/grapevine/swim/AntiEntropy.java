@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberHashes;
@@ -13,9 +14,6 @@ import java.util.Arrays;
  * stateless: each message contains everything needed to reply to it.
  */
 final class AntiEntropy {
-    private static final int MAX_SUMMARY = 120; // members per summary, to fit a packet
-    private static final int MAX_PULL = 240; // 960 bytes, to fit a packet
-    private static final int MAX_REQUESTS_PER_INTERVAL = 64;
     private static final int MAX_RESPONSE_BYTES = 11_200; // per response: eight packets
     private static final int CATCH_UP_PROBES = 12; // maximum probes in one catch-up burst
     // Then tables are compared even while updates spread. A choice: less fetches what gossip would bring.
@@ -73,7 +71,7 @@ final class AntiEntropy {
      */
     void startCatchUp() {
         catchUpProbes = CATCH_UP_PROBES;
-        if (context.table.live() > MemberAnnouncer.MAX_UDP_TABLE_MEMBERS) catchUpNanos = context.nowNanos;
+        if (context.hasLargeTable()) catchUpNanos = context.nowNanos;
         long dueNanos = context.nowNanos + catchUpDelayNanos();
         if (dueNanos < context.timers.deadlineNanos(new Timer.ProbeDue()))
             context.timers.set(new Timer.ProbeDue(), dueNanos);
@@ -122,7 +120,7 @@ final class AntiEntropy {
             servedSinceNanos = context.nowNanos;
             served = 0;
         }
-        if (++served > MAX_REQUESTS_PER_INTERVAL) return;
+        if (context.limits.isExceeded(Limit.COMPARISONS_PER_INTERVAL, ++served)) return;
         int bits = request.bits();
         int[] remote = request.hashes();
         int[] local = TableDigest.buckets(context.table, bits);
@@ -152,8 +150,10 @@ final class AntiEntropy {
                 .sorted()
                 .toArray();
         int low = 0;
-        for (int start = 0; start == 0 || start < rows.length; start += MAX_SUMMARY) {
-            int count = Math.min(rows.length - start, MAX_SUMMARY);
+        int maxCount = context.limits.get(Limit.MEMBERS_PER_SUMMARY);
+        Limit.MEMBERS_PER_SUMMARY.crossedIf(rows.length > maxCount);
+        for (int start = 0; start == 0 || start < rows.length; start += maxCount) {
+            int count = Math.min(rows.length - start, maxCount);
             int[] names = new int[count];
             int[] versions = new int[count];
             for (int i = 0; i < count; i++) {
@@ -192,7 +192,7 @@ final class AntiEntropy {
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
         }
         int missing = 0;
-        for (int i = 0; i < tags.length && missing < MAX_PULL; i++) if (!matched[i]) pull[missing++] = tags[i];
+        for (int i = 0; i < tags.length && !context.limits.isReached(Limit.MEMBERS_PER_PULL, missing); i++) if (!matched[i]) pull[missing++] = tags[i];
         if (missing > 0) context.send(from, new Message.SyncPull(Arrays.copyOf(pull, missing)));
     }
 

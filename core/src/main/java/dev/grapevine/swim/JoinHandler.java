@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
@@ -24,7 +25,6 @@ import java.util.Map;
  */
 final class JoinHandler {
     private static final int MIN_JOIN_GROUP = 3; // smaller groups are admitted one by one
-    private static final int MIN_RETURN_GROUP = 8; // fewer are left to gossip
     // Four gossip intervals, so that a joiner waits less than the seed retry interval.
     private static final int MAX_GROUP_BACKOFF_FACTOR = 16;
     private static final int MAX_BATCH = 50_000;
@@ -119,7 +119,7 @@ final class JoinHandler {
         // A table for each stream would cost the seed O(N²) in a mass join: with TLS every join comes on one, and
         // so do the retries of all who wait for a starved seed.
         boolean isStarved =
-                context.health.isShortOfCpu() && context.table.live() > MemberAnnouncer.MAX_UDP_TABLE_MEMBERS;
+                context.health.isShortOfCpu() && context.hasLargeTable();
         boolean isFallback = from.isStream() && !context.handshakes.usesTls() && !isStarved;
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
@@ -134,7 +134,7 @@ final class JoinHandler {
                     || context.nowNanos - sentNanos >= (isStarved ? context.health.scale(retryNanos) : retryNanos / 2))
                 admitNow(joiner, from);
         } else {
-            boolean isTableCheap = context.table.live() <= MemberAnnouncer.MAX_UDP_TABLE_MEMBERS;
+            boolean isTableCheap = !context.hasLargeTable();
             boolean massJoin = !isTableCheap || lastGroupAdmittedNanos == lastAdmittedNanos;
             // Choices: on a LAN, joins within 1 ms start a group, and those within 50 ms continue a mass join.
             long dueNanos = lastAdmittedNanos + context.settings.gossipIntervalNanos() / (massJoin ? 4 : 200);
@@ -180,7 +180,7 @@ final class JoinHandler {
             boolean followsGroup = context.nowNanos - lastGroupAdmittedNanos < maxGroupIntervalNanos() * 2;
             consecutiveGroups = followsGroup ? consecutiveGroups + 1 : 0;
             lastAdmittedNanos = context.nowNanos;
-            if (batch.size() < MIN_JOIN_GROUP && context.table.live() <= MemberAnnouncer.MAX_UDP_TABLE_MEMBERS) {
+            if (batch.size() < MIN_JOIN_GROUP && !context.hasLargeTable()) {
                 for (Member joiner : batch.values()) admitNow(joiner, ReturnAddress.datagram(joiner.address()));
                 return;
             }
@@ -196,7 +196,7 @@ final class JoinHandler {
             Member member = context.table.member(candidate.name());
             if (member != null && member.isLive()) members.add(member);
         }
-        if (members.size() >= (kind == Kind.RETURNED ? MIN_RETURN_GROUP : 1)) announcer.announce(kind, members);
+        if (kind == Kind.RETURNED ? context.limits.isReached(Limit.RETURN_GROUP, members.size()) : !members.isEmpty()) announcer.announce(kind, members);
     }
 
     private long maxGroupIntervalNanos() {

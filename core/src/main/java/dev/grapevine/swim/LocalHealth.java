@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.MembershipEvent;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,6 @@ final class LocalHealth {
     private static final int MAX_HEALTHY_SCORE = 2;
     // How long a symptom counts against a member: just over the longest time between two of its probes.
     static final int DEGRADED_INTERVALS = 10;
-    private static final int MIN_SELF_PRESERVATION_SUSPECTS = 8; // a small cluster may lose a third in one crash
     // A connected node gets a ping and an ack per interval, so loss does not explain this silence.
     private static final int ISOLATION_INTERVALS = 3;
     private static final int ISOLATION_PROBES = 2;
@@ -260,7 +260,8 @@ final class LocalHealth {
     void onSuspicionStarted(int recentSuspicions) {
         int live = context.table.live();
         double fraction = recentSuspicions / (double) Math.max(1, live);
-        if (selfPreserving || recentSuspicions < MIN_SELF_PRESERVATION_SUSPECTS) return;
+        // A small cluster may lose a third in one crash.
+        if (selfPreserving || !context.limits.isReached(Limit.SELF_PRESERVATION_SUSPECTS, recentSuspicions)) return;
         if (fraction <= context.settings.selfPreservationThreshold()) return;
         selfPreserving = true;
         selfPreservingSinceNanos = context.nowNanos;

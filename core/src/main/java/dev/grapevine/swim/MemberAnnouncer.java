@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Broadcast;
 import dev.grapevine.protocol.MemberHashes;
@@ -18,19 +19,10 @@ import org.jspecify.annotations.Nullable;
  * Announces members in a {@link Broadcast}. If a packet is lost, the digests in probes trigger anti-entropy.
  */
 final class MemberAnnouncer {
-
     /** An announcement that was sent over TCP and not acked yet. */
     private record Pending(Announcement announcement, Member child, Subtree subtree) {}
 
     private static final int TCP_FANOUT = 2; // limits the large messages that one node sends
-    private static final int LARGE_BATCH =
-            32; // from this batch size on, the root has one child, so that it sends only one table
-    /**
-     * The largest table that a joiner gets over UDP: six packets of about 24 members with short names and no tags. Up to
-     * here a table is so cheap to send that joins need not wait for each other.
-     */
-    static final int MAX_UDP_TABLE_MEMBERS = 144;
-
     private static final int PACKET_BYTES = 1_000; // with the headers, this fits a packet of 1,200 bytes
     private static final int FIRST_SEQUENCE = 1 << 14; // above those of probes
     private static final int SEQUENCES = 3 << 14;
@@ -55,7 +47,7 @@ final class MemberAnnouncer {
     void announce(Kind kind, List<Member> members) {
         Member self = context.self.member;
 
-        int children = fanout(kind) == TCP_FANOUT && members.size() >= LARGE_BATCH ? 1 : fanout(kind);
+        int children = fanout(kind) == TCP_FANOUT && context.limits.isReached(Limit.LARGE_JOIN_BATCH, members.size()) ? 1 : fanout(kind);
         forward(new Announcement(kind, members, false), self, Subtree.WHOLE, children);
         if (kind != Kind.RETURNED) return;
         forward(new Announcement(kind, members, true), self, Subtree.WHOLE, children);
@@ -101,7 +93,7 @@ final class MemberAnnouncer {
     private int fanout(Kind kind) {
         // Between busy nodes each hop takes long, so that a deep tree would cost more than the copies that it saves.
         if (kind == Kind.JOINED && context.health.isShortOfCpu()) return SpanningTree.FANOUT;
-        return kind == Kind.JOINED_SINGLY || kind == Kind.JOINED && context.table.live() <= MAX_UDP_TABLE_MEMBERS
+        return kind == Kind.JOINED_SINGLY || kind == Kind.JOINED && !context.hasLargeTable()
                 ? SpanningTree.FANOUT
                 : TCP_FANOUT;
     }
@@ -112,7 +104,7 @@ final class MemberAnnouncer {
      */
     void sendTable(Member joiner, ReturnAddress to) {
         List<Member> others = context.liveMembersExcept(joiner.name());
-        boolean useTcp = !to.isStream() && others.size() > MAX_UDP_TABLE_MEMBERS;
+        boolean useTcp = !to.isStream() && context.limits.isExceeded(Limit.UDP_TABLE_MEMBERS, others.size());
         int start = useTcp ? others.size() : 0;
         int bytes = 0;
         for (int i = start; i < others.size() && !to.isStream(); i++) {

@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.internal.DeadlineHeap.Alarm;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Merges updates from any source into this node's member list, and publishes the resulting changes. */
 final class MemberUpdates {
-    private static final int MAX_FAILED = 10_000; // beyond this, the longest-failed member is reaped
-    private static final int MAX_TOMBSTONES = 1_000; // tombstones kept after a member was reaped
     // A choice: a day covers a host that is suspended overnight, and reaps nobody meanwhile.
     private static final long MIN_TOMBSTONE_NANOS = 86_400_000_000_000L;
     private static final int MAX_HISTORIES = 64; // of members that are alive; the others keep theirs
@@ -182,7 +181,7 @@ final class MemberUpdates {
     /** Adds a member that had failed before this node knew of it, without an event. */
     void addFailed(Member claim, ReturnAddress from) {
         // At the limit, keep the known ones. Otherwise anti-entropy would evict and re-add them endlessly.
-        if (context.table.failed() >= MAX_FAILED || hasTombstone(claim, from)) return;
+        if (context.limits.isReached(Limit.FAILED_MEMBERS, context.table.failed()) || hasTombstone(claim, from)) return;
         int row = context.table.add(claim, context.provenance(from.address(), 1));
         version++;
         context.changedNanos = context.nowNanos;
@@ -301,13 +300,12 @@ final class MemberUpdates {
 
     /** Schedules reconnect probes and reaping for a member that has just failed. */
     void onFailed(MemberState state) {
-
         scheduleReconnect(state);
         setTimeout(state, context.nowNanos + context.settings.reapFailedAfterNanos());
-        while (context.table.failed() > MAX_FAILED) {
+        while (context.limits.isExceeded(Limit.FAILED_MEMBERS, context.table.failed())) {
             MemberState oldest = Collections.min(
                     context.table.states(Status.FAILED), Comparator.comparingLong(MemberState::sinceNanos));
-            drop(oldest, "more than " + MAX_FAILED + " members have failed");
+            drop(oldest, "more than " + context.limits.get(Limit.FAILED_MEMBERS) + " members have failed");
         }
     }
 
@@ -336,7 +334,6 @@ final class MemberUpdates {
 
     /** Reaps a member. One that left is dropped locally; one that failed is first marked as left cluster-wide. */
     void reap(MemberState state) {
-
         if (state.member.status() == Status.LEFT) drop(state, "tombstone expired");
         else remove(state, "", Cause.REAPED);
     }
@@ -382,7 +379,7 @@ final class MemberUpdates {
                     before.name(),
                     new Tombstone(
                             before.withTags(Tags.NONE, before.incarnation()).withRings(List.of()), context.nowNanos));
-        if (tombstones.size() > MAX_TOMBSTONES) tombstones.pollFirstEntry();
+        if (context.limits.isExceeded(Limit.REAPED_MEMBERS, tombstones.size())) tombstones.pollFirstEntry();
         version++;
         context.publish(
                 new MemberChanged(Kind.REAPED, member, before, evidence(member, context.selfName(), null, 0, reason)));

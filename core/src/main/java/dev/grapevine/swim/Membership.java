@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Evidence;
@@ -119,7 +120,12 @@ public final class Membership {
 
     /** Creates the machine for {@code self}, a live member. {@code random} must belong to this node alone. */
     public Membership(Member self, MembershipSettings settings, RandomGenerator random) {
-        context = new MembershipContext(settings, self, random);
+        this(self, settings, Limits.DEFAULT, random);
+    }
+
+    /** Likewise, with other limits than the defaults. */
+    public Membership(Member self, MembershipSettings settings, Limits limits, RandomGenerator random) {
+        context = new MembershipContext(settings, limits, self, random);
         seeds = new SeedList(context);
         memberUpdates = new MemberUpdates(context, seeds);
         this.self = memberUpdates.self;

@@ -1,6 +1,8 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
@@ -30,6 +32,7 @@ final class MembershipContext {
     private static final int CANDIDATES_PER_TARGET = 4;
 
     final MembershipSettings settings;
+    final Limits limits;
     final RandomGenerator random;
     final Timers<Timer> timers = new Timers<>();
     final MemberTable table = new MemberTable();
@@ -61,13 +64,19 @@ final class MembershipContext {
     private Provenance provenance = new Provenance(0, null, 0);
     private @Nullable ViewStrategy view; // set after construction, because it depends on this context
 
-    MembershipContext(MembershipSettings settings, Member self, RandomGenerator random) {
+    MembershipContext(MembershipSettings settings, Limits limits, Member self, RandomGenerator random) {
         this.settings = settings;
+        this.limits = limits;
         this.random = random;
         lastGossipNanos = previousGossipNanos = -settings.gossipIntervalNanos();
         this.health = new LocalHealth(this);
         this.flapDamper = new FlapDamper(this, health);
         this.self = table.state(table.add(self, provenance));
+    }
+
+    /** Returns whether the table is too large to be sent over UDP to each newcomer. */
+    boolean hasLargeTable() {
+        return limits.isExceeded(Limit.UDP_TABLE_MEMBERS, table.live());
     }
 
     /** Converts monotonic time to epoch milliseconds. */

@@ -2,6 +2,8 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Observation;
 import dev.grapevine.membership.ProbeResult;
@@ -83,7 +85,6 @@ final class Prober {
     /** An indirect probe on behalf of another node. */
     private record Relay(ReturnAddress requester, int requesterSequence, Address target, long endNanos) {}
 
-    private static final int MAX_RELAYED_PROBES = 256;
     private static final int MAX_PROBES = 1_024; // limits the probes that anti-entropy triggers
     private static final int MAX_SUSPICION_PROBES = 32; // half of a driver's outbound connections
     private static final int SEQUENCES = 1 << 14; // two bytes as a varint
@@ -486,7 +487,7 @@ final class Prober {
 
     void onPingRequest(Message.PingRequest request, ReturnAddress from) {
         relays.values().removeIf(relay -> relay.endNanos() < context.nowNanos);
-        if (relays.size() >= MAX_RELAYED_PROBES || request.address().equals(context.self.member.address())) return;
+        if (context.limits.isReached(Limit.RELAYED_PROBES, relays.size()) || request.address().equals(context.self.member.address())) return;
         int relaySequence = nextSequence();
         Member target = context.table.addresses.memberAt(request.address());
         long timeout = rtt(target)

@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -34,7 +35,6 @@ final class SuspicionTracker {
     // With the least jitter, still the two intervals that a full probe may take.
     private static final int SKIPPED_CHECK_INTERVALS = 4;
     private static final int MAX_RECENT = 1 << 16;
-    private static final int MASS_FAILURE_SUSPECTS = 32; // within the self-preservation window
     private static final int MASS_FAILURE_WAKEUPS = 4; // per probe interval
     private static final int FINAL_CHECKERS = 2; // in the whole cluster, at first
     private static final int FINAL_CHECKERS_IN_OUTAGE = 32;
@@ -115,7 +115,7 @@ final class SuspicionTracker {
             if (!running.confirm(listedName(reporter), context.settings.confirmations())) return;
             scheduleTimeout(state, running);
             // In a mass failure, confirmations would be most of the gossip. The reporter gets them directly.
-            if (countRecent() < MASS_FAILURE_SUSPECTS)
+            if (!context.limits.isReached(Limit.MASS_FAILURE_SUSPECTS, countRecent()))
                 context.disseminate(new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops)
                         .forwarded());
         } else if (MemberOrder.isOlderThan(member, member.generation(), incarnation, Status.SUSPECT))
@@ -216,7 +216,7 @@ final class SuspicionTracker {
         long dueNanos = context.nowNanos + nanos;
         // In a mass failure, timeouts share wakeups. Otherwise their rate would grow with the cluster.
         long stepNanos = Math.max(1, context.settings.probeIntervalNanos() / MASS_FAILURE_WAKEUPS);
-        if (context.table.suspects() >= MASS_FAILURE_SUSPECTS) dueNanos = Math.ceilDiv(dueNanos, stepNanos) * stepNanos;
+        if (context.limits.isReached(Limit.MASS_FAILURE_SUSPECTS, context.table.suspects())) dueNanos = Math.ceilDiv(dueNanos, stepNanos) * stepNanos;
         if (state.row >= 0 && state.suspicion != null) memberUpdates.setTimeout(state, dueNanos);
     }
 

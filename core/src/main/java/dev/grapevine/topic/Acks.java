@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.topic.TopicContext.Task;
 import dev.grapevine.topic.TopicMessage.Acked;
 import java.util.ArrayList;
@@ -9,9 +10,7 @@ import java.util.List;
 /** Acks received batches: by amount while they flow, and otherwise after a delay that lets them share an ack. */
 record Acks(TopicContext context, FlowControl flow) {
     // Fractions of the sender's windows, so that it never waits for the timer.
-    private static final int BATCHES_PER_ACK = PeerLink.MAX_UNRELIABLE / 2;
     private static final int BYTES_PER_ACK = PeerLink.WINDOW_BYTES / 4;
-    private static final int MAX_ENTRIES = 32; // per message, so that it fits a packet
 
     /** Notes a batch from a peer. Best-effort ones are acked only by amount, which is enough for backpressure. */
     void onReceived(PublisherLog log, Address from, Batch batch) {
@@ -19,7 +18,7 @@ record Acks(TopicContext context, FlowControl flow) {
         link.acksDue.add(log);
         link.unackedBatches++;
         link.unackedBytes += batch.runs().presentBytes();
-        if (link.unackedBatches >= BATCHES_PER_ACK || link.unackedBytes >= BYTES_PER_ACK) flush(link);
+        if (link.unackedBatches >= context.maxUnreliable / 2 || link.unackedBytes >= BYTES_PER_ACK) flush(link);
         else if (log.isReliable())
             context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
     }
@@ -39,8 +38,10 @@ record Acks(TopicContext context, FlowControl flow) {
         // The sender waits seconds for the ack of a batch that went reliably, so that ack must not be lost.
         boolean isReliable =
                 link.unackedBytes > (long) link.unackedBatches * context.node().maxDatagramBytes();
-        for (int i = 0; i < entries.size(); i += MAX_ENTRIES) {
-            TopicMessage ack = new TopicMessage.Ack(entries.subList(i, Math.min(i + MAX_ENTRIES, entries.size())));
+        int maxEntries = context.limits.get(Limit.ACKS_PER_MESSAGE); // so that a message fits a packet
+        Limit.ACKS_PER_MESSAGE.crossedIf(entries.size() > maxEntries);
+        for (int i = 0; i < entries.size(); i += maxEntries) {
+            TopicMessage ack = new TopicMessage.Ack(entries.subList(i, Math.min(i + maxEntries, entries.size())));
             context.send(link.address, ack, isReliable);
         }
         link.acksDue.clear();

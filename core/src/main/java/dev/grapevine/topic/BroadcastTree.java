@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.topic.TopicContext.BatchId;
@@ -16,7 +17,6 @@ final class BroadcastTree {
     // A choice between O(N) memory and computing the links again for the next publisher.
     private static final long TREES_IDLE_NANOS = 10_000_000_000L;
 
-    private static final int MAX_PRECOMPUTED_MEMBERS = 1_000; // a larger tree takes too long to precompute
     private static final int BACKFILL_BATCHES = 16; // best-effort batches to request before one that was missing
     private static final int STALL_THRESHOLD =
             16; // missing batches at the end of a burst; more than fit in one lost packet
@@ -97,7 +97,7 @@ final class BroadcastTree {
         if (isUnusable
                 || log.isReliable()
                         && log.contiguousUpTo() > 0
-                        && number > log.contiguousUpTo() + PublisherLog.MAX_AHEAD) return null;
+                        && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) return null;
         if (requested) gapRepair.onResponse(log, number, from);
         if (requested && precedesStart(log, number, publishedNanos)) {
             // A member that asks for it learns this age, by which it tells a loss from a batch before its own time.
@@ -169,7 +169,7 @@ final class BroadcastTree {
         PublisherLog log = store.open(publisher, publishedNanos);
         // The first best-effort batch to arrive need not be the oldest. Slightly older ones may still come.
         if (!log.isReliable()) {
-            long skipped = Math.max(0, number - PublisherLog.REORDER_WINDOW);
+            long skipped = Math.max(0, number - context.reorderWindow);
             store.skip(
                     log,
                     new Position(skipped, skipped, 0),
@@ -201,7 +201,7 @@ final class BroadcastTree {
     }
 
     private boolean canPrecomputeTree() {
-        return context.topology.isStable() && context.liveMembers <= MAX_PRECOMPUTED_MEMBERS;
+        return context.topology.isStable() && !context.limits.isExceeded(Limit.PRECOMPUTED_TREE_MEMBERS, context.liveMembers);
     }
 
     void forward(PublisherLog log, long number, @Nullable Address except) {

@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicContext.BatchId;
@@ -26,14 +27,10 @@ final class GapRepair {
     /** The longest wait for the parent's push of an announced batch. A choice: well within the cut-off time. */
     static final long MAX_LAG_NANOS = 3_000_000_000L;
 
-    private static final int MAX_MISSING = 20_000;
-    private static final int MAX_ANNOUNCERS = 8;
+    private static final int MAX_PUBLISHERS = 20_000;
     private static final int MAX_ATTEMPTS = 10;
     private static final int MISSES_TO_GRAFT = 2;
-    private static final int MAX_GAP = 512;
     private static final int MAX_GRAFTS = 1_024;
-    private static final int BATCHES_PER_REQUEST = 64;
-    private static final int LOGS_PER_HASH = 16;
 
     /** The repair state of one missing batch. */
     static final class Missing {
@@ -66,6 +63,7 @@ final class GapRepair {
     private final MessageStore store;
     private final OutageTracker outages;
     private final FlowControl flow;
+    private final int batchesPerRequest;
     private final LinkedHashMap<BatchId, Missing> missing = new LinkedHashMap<>();
     private final LinkedHashMap<Long, Long> pendingGrafts =
             new LinkedHashMap<>(); // when a graft was sent, by publisher
@@ -85,6 +83,7 @@ final class GapRepair {
         this.store = store;
         this.outages = outages;
         this.flow = flow;
+        batchesPerRequest = context.limits.get(Limit.BATCHES_PER_REQUEST);
     }
 
     // ---- single batches
@@ -98,13 +97,13 @@ final class GapRepair {
         long dueNanos = context.nowNanos
                 + context.adaptiveTimeout(delayNanos + level * 2 * context.settings.graftTimeoutNanos());
         if (entry == null) {
-            if (missing.size() >= MAX_MISSING) return null;
+            if (context.limits.isReached(Limit.MISSING_BATCHES, missing.size())) return null;
             entry = new Missing(context.nowNanos);
             missing.put(id, entry);
             context.timers.set(id, dueNanos);
         } else if (entry.attempts == 0 && level < entry.backupLevel) context.setNoLater(id, dueNanos);
         entry.backupLevel = Math.min(entry.backupLevel, level);
-        if (entry.announcers.size() < MAX_ANNOUNCERS && !entry.announcers.contains(from)) entry.announcers.add(from);
+        if (!entry.announcers.contains(from) && !context.limits.isReached(Limit.ANNOUNCERS, entry.announcers.size())) entry.announcers.add(from);
         return entry;
     }
 
@@ -125,7 +124,7 @@ final class GapRepair {
         PublisherLog log = context.logs.get(id.publisher());
         // Later batches may be in flight to others before the new parent receives the graft.
         boolean newest = log == null || id.number() >= log.highest;
-        request(id, newest ? id.number() + BATCHES_PER_REQUEST - 1 : id.number(), entry, from, true);
+        request(id, newest ? id.number() + batchesPerRequest - 1 : id.number(), entry, from, true);
         return true;
     }
 
@@ -188,7 +187,7 @@ final class GapRepair {
 
     /** A new parent will not push what it has already announced, so waiting for that would only add a timeout. */
     private void requestFollowing(BatchId grafted, Address parent) {
-        for (int ahead = 1; ahead < BATCHES_PER_REQUEST; ahead++) {
+        for (int ahead = 1; ahead < batchesPerRequest; ahead++) {
             BatchId id = new BatchId(grafted.publisher(), grafted.number() + ahead);
             Missing entry = missing.get(id);
             if (entry == null
@@ -265,7 +264,8 @@ final class GapRepair {
 
     /** Handles a pushed batch that arrived before its predecessors, which are lost or reordered. */
     void onGap(PublisherLog log, long first, long last, Address from) {
-        long start = Math.max(Math.max(first, log.contiguousUpTo() + 1), last - MAX_GAP);
+        long start = Math.max(Math.max(first, log.contiguousUpTo() + 1), last - context.limits.get(Limit.GAP_BATCHES));
+        Limit.GAP_BATCHES.crossedIf(start > first && start > log.contiguousUpTo() + 1);
         long due = context.nowNanos + context.adaptiveTimeout(context.settings.ackDelayNanos() / 2);
         for (long number = start; number <= last; number++) {
             if (log.hasSeen(number)) continue;
@@ -290,7 +290,7 @@ final class GapRepair {
         CatchUpRequest catchUp = catchUps.get(publisher);
         if (catchUp != null
                 && catchUp.watermark() > catchUp.last()
-                && number > catchUp.last() - BATCHES_PER_REQUEST / 4
+                && number > catchUp.last() - batchesPerRequest / 4
                 && from.equals(catchUp.peer()))
             catchUp(from, new Watermark(publisher, catchUp.watermark()), log, catchUp.last());
         Missing entry = missing.get(new BatchId(publisher, number));
@@ -356,7 +356,7 @@ final class GapRepair {
 
     // A watermark stops at the first gap. If nobody can fill that, what follows it must be compared separately.
     private List<Available> beyondGap(PublisherLog log) {
-        return log.beyondGap(context.nowNanos - context.settings.settleNanos(), BATCHES_PER_REQUEST);
+        return log.beyondGap(context.nowNanos - context.settings.settleNanos(), batchesPerRequest);
     }
 
     private long hash(PublisherLog log, long watermark) {
@@ -384,7 +384,7 @@ final class GapRepair {
         progressWhenCompared = progress;
         lastCompareNanos = context.nowNanos;
         int count = 1;
-        while (count < TopicMessage.MAX_HASHES && count * LOGS_PER_HASH < context.logs.size()) count *= 2;
+        while (count < TopicMessage.MAX_HASHES && context.limits.isExceeded(Limit.PUBLISHERS_PER_HASH, Math.ceilDiv(context.logs.size(), count))) count *= 2;
         long sinceNanos = context.evictedBeforeNanos;
         context.send(peer, new TopicMessage.Compare(context.ageMillis(sinceNanos), hashes(count, sinceNanos)));
     }
@@ -413,7 +413,7 @@ final class GapRepair {
             context.send(
                     from,
                     beyondGap(log),
-                    TopicMessage.MAX_ENTRIES / BATCHES_PER_REQUEST,
+                    TopicMessage.MAX_ENTRIES / Limit.BATCHES_PER_REQUEST.defaultValue(),
                     runs -> new TopicMessage.Announce(Urgency.LAZY, runs));
     }
 
@@ -465,7 +465,7 @@ final class GapRepair {
                 from,
                 remote,
                 log,
-                log == null ? Math.max(0, remote.top() - BATCHES_PER_REQUEST) : log.contiguousUpTo());
+                log == null ? Math.max(0, remote.top() - batchesPerRequest) : log.contiguousUpTo());
     }
 
     /** Requests the first batches that are missing after {@code low}. */
@@ -475,9 +475,9 @@ final class GapRepair {
         int wanted = 0;
         long end = low;
         long rangeStart = -1;
-        long last = Math.min(remote.top(), low + PublisherLog.MAX_AHEAD);
-        for (long number = low + 1; number <= last + 1 && (wanted < BATCHES_PER_REQUEST || rangeStart >= 0); number++) {
-            boolean isMissing = number <= last && wanted < BATCHES_PER_REQUEST && (log == null || !log.hasSeen(number));
+        long last = Math.min(remote.top(), low + context.maxAhead);
+        for (long number = low + 1; number <= last + 1 && (wanted < batchesPerRequest || rangeStart >= 0); number++) {
+            boolean isMissing = number <= last && wanted < batchesPerRequest && (log == null || !log.hasSeen(number));
             if (isMissing) {
                 wanted++;
                 end = number;
@@ -487,12 +487,13 @@ final class GapRepair {
                 rangeStart = -1;
             }
         }
+        Limit.BATCHES_PER_REQUEST.crossedIf(wanted == batchesPerRequest);
         recordCatchUp(remote.publisher(), from, end, remote.top());
     }
 
     private void recordCatchUp(long publisher, Address peer, long last, long watermark) {
         catchUps.putLast(publisher, new CatchUpRequest(peer, context.nowNanos, last, watermark));
-        if (catchUps.size() > MAX_MISSING) catchUps.pollFirstEntry();
+        if (catchUps.size() > MAX_PUBLISHERS) catchUps.pollFirstEntry();
     }
 
     /** Requests everything before the first batch received from a publisher. */
@@ -545,7 +546,7 @@ final class GapRepair {
                 if (expired) requestOne(log, from, last.number()); // triggers the next response
                 else if (isFirstReport) askOthers(log, from);
                 emptyComparisons = 0; // so that anti-entropy soon finds another reporter
-                if (lossReports.size() > MAX_MISSING) lossReports.pollFirstEntry();
+                if (lossReports.size() > MAX_PUBLISHERS) lossReports.pollFirstEntry();
                 return;
             }
         }

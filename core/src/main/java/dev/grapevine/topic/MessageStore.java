@@ -82,7 +82,7 @@ final class MessageStore {
         // too.
         boolean skipGap = expired ? log.isReliable() : log.isFifo();
         PublisherLog.Retained evicted = log.retained.firstEntry().getValue();
-        if (skipGap && number > log.contiguousUpTo() + 1 && number <= log.contiguousUpTo() + PublisherLog.MAX_AHEAD)
+        if (skipGap && number > log.contiguousUpTo() + 1 && number <= log.contiguousUpTo() + context.maxAhead)
             skipGapUpTo(log, evicted.data.start());
         if (log.incomplete.remove(number) != null) {
             evicted.isGivenUp = true;
@@ -252,7 +252,7 @@ final class MessageStore {
         }
         // No member has reported the oldest retained batch, so skip the gap after a timeout.
         Position gapEnd = log.gapEnd();
-        if (log.contiguousUpTo() == 0 && gapEnd != null && gapEnd.number() < PublisherLog.MAX_AHEAD) {
+        if (log.contiguousUpTo() == 0 && gapEnd != null && gapEnd.number() < context.maxAhead) {
             if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
             else skipGapUpTo(log, gapEnd);

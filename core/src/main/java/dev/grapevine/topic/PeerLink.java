@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicMessage.Want;
@@ -16,21 +17,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Send state for one peer, for all publishers: batches that wait, batches in flight, and acks that are due. */
 final class PeerLink {
-    /** Maximum number of unacked batches. */
-    static final int WINDOW_BATCHES = 512;
-
     /** Maximum unacked bytes, besides the last batch. The transport's backlog limit is twice as much. */
     static final int WINDOW_BYTES = 2 << 20;
-
-    /** At this many unacked batches, further ones go reliably: unlike UDP, that has congestion control. */
-    static final int MAX_UNRELIABLE = 64;
 
     /** What timeouts allow for a transfer. A choice: below 2 Mbit/s, a batch may be sent twice. */
     static final long NANOS_PER_BYTE = 4_000;
 
     // A flow has ended after this long without an ack: TCP's least retransmission timeout (RFC 6298).
     static final long FLOW_NANOS = 1_000_000_000L;
-    private static final int MAX_QUEUED_REQUESTS = 1_024;
 
     /** A batch that was sent and has not been acked. */
     static final class InFlight {
@@ -81,6 +75,8 @@ final class PeerLink {
     int unackedBatches;
     long unackedBytes;
 
+    private final TopicContext context;
+    private final int windowBatches;
     private final List<TopicMessage> outbox = new ArrayList<>();
     private final LinkedHashSet<BatchId> requests = new LinkedHashSet<>();
     private final LinkedHashSet<BatchId> pushes = new LinkedHashSet<>();
@@ -88,8 +84,10 @@ final class PeerLink {
     private long bytesInFlight;
     private long flowUntilNanos = Long.MIN_VALUE;
 
-    PeerLink(Address address, long nowNanos) {
-        createdNanos = nowNanos;
+    PeerLink(TopicContext context, Address address) {
+        this.context = context;
+        windowBatches = context.limits.get(Limit.BATCHES_IN_FLIGHT);
+        createdNanos = context.nowNanos;
         this.address = address;
     }
 
@@ -119,12 +117,12 @@ final class PeerLink {
     /** Queues a push. If too many wait, the oldest is left to gap repair. */
     void queuePush(BatchId id) {
         if (!requests.contains(id)) pushes.add(id);
-        if (pushes.size() > PublisherLog.MAX_AHEAD) pushes.removeFirst();
+        if (pushes.size() > context.maxAhead) pushes.removeFirst();
     }
 
     /** Queues a requested batch ahead of the pushes, which are of little use behind a gap. */
     void queueRequest(BatchId id) {
-        if (requests.size() < MAX_QUEUED_REQUESTS && !pushes.contains(id)) requests.add(id);
+        if (!context.limits.isReached(Limit.QUEUED_BATCH_REQUESTS, requests.size()) && !pushes.contains(id)) requests.add(id);
     }
 
     /** Returns the next batch to send; null if none waits or the window is full. */
@@ -137,7 +135,7 @@ final class PeerLink {
 
     /** Returns whether a new batch would have to wait. */
     boolean isWindowFull() {
-        return inFlight.size() >= WINDOW_BATCHES || bytesInFlight >= WINDOW_BYTES;
+        return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= windowBatches) || bytesInFlight >= WINDOW_BYTES;
     }
 
     // ---- batches in flight
@@ -147,7 +145,7 @@ final class PeerLink {
      * large ones before it. But it does not queue behind a connection that is not known to work.
      */
     boolean isStreaming(long publisher, long nowNanos) {
-        if (inFlight.size() >= MAX_UNRELIABLE) return true;
+        if (inFlight.size() >= context.maxUnreliable) return true;
         if (nowNanos >= flowUntilNanos) return false;
         for (Map.Entry<BatchId, InFlight> entry : inFlight.entrySet())
             if (entry.getKey().publisher() == publisher && entry.getValue().isLarge) return true;

@@ -89,12 +89,8 @@ final class PublisherLog {
     private record Span(
             Position start, Position end, @Nullable Runs headers) {}
 
-    /** How far beyond a gap batches are accepted. This bounds memory if a batch never arrives. */
-    static final int MAX_AHEAD = 8192;
 
-    /** The reordering window of best-effort batches. */
-    static final int REORDER_WINDOW = MAX_AHEAD / 8;
-
+    private final TopicContext context;
     final PublisherId publisher;
     final long key;
     boolean local; // published by this process
@@ -140,6 +136,7 @@ final class PublisherLog {
     long highestPushed; // newest pushed best-effort batch; gaps before it were requested
 
     PublisherLog(TopicContext context, PublisherId publisher, long publishedNanos) {
+        this.context = context;
         sinceNanos = context.evictedBeforeNanos;
         sequences = new TopicSequences(context, publisher);
         this.publisher = publisher;
@@ -214,7 +211,7 @@ final class PublisherLog {
             outOfOrder.put(
                     number, new Span(batch.start(), batch.end(), batch.runs().filter(bucket -> false)));
         // Best effort does not repair old gaps, so skip them.
-        if (!isReliable() && outOfOrder.size() > REORDER_WINDOW)
+        if (!isReliable() && outOfOrder.size() > context.reorderWindow)
             contiguous = outOfOrder.firstEntry().getValue().start;
         advanceContiguous();
     }
@@ -253,7 +250,7 @@ final class PublisherLog {
         if (number <= highestReceived || number > contiguousUpTo() || publishedNanos <= lossReportedNanos) return;
         // A push that was delayed on a slow link looks new too. So a report stands if the batches were also advertised,
         // as far as forging that would hide no more than forged payloads could.
-        if (contiguousUpTo() <= Math.min(highestAdvertised, highestReceived + MAX_AHEAD)) return;
+        if (contiguousUpTo() <= Math.min(highestAdvertised, highestReceived + context.maxAhead)) return;
         contiguous = batch.start();
         highest = number - 1;
         deliveredUpTo = Math.min(deliveredUpTo, highest);
@@ -309,7 +306,7 @@ final class PublisherLog {
         if (outOfOrder.isEmpty()) return List.of();
         List<Available> runs = new ArrayList<>();
         for (Map.Entry<Long, Retained> entry : retained.subMap(
-                        contiguousUpTo(), false, contiguousUpTo() + MAX_AHEAD, true)
+                        contiguousUpTo(), false, contiguousUpTo() + context.maxAhead, true)
                 .entrySet()) {
             if (entry.getValue().receivedNanos > nanos) continue;
             long number = entry.getKey();

@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicContext.Task;
 import dev.grapevine.topic.TopicContext.Timer;
@@ -20,7 +21,6 @@ record Sender(TopicContext context, GapRepair gapRepair) {
     private static final int MAX_ANNOUNCED = 64;
     private static final int CROSS_ZONE_DEFERRALS = 4; // lazy links between zones are backups, which wait anyway
     private static final int MAX_LAZY_RANGE = TopicMessage.MAX_ENTRIES / 4;
-    private static final int MAX_SERVED = 256; // batches per request
 
     // ---- payloads
 
@@ -55,7 +55,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         int served = 0;
         for (PublisherLog.Retained batch :
                 log.retained.subMap(first, true, last, true).values()) {
-            if (served++ == MAX_SERVED) { // the peer can then request more
+            if (context.limits.isReached(Limit.BATCHES_SERVED, served++)) { // the peer can then request more
                 TopicMessage.Watermark more = new TopicMessage.Watermark(log.key, Math.min(last, log.contiguousUpTo()));
                 context.send(to, new TopicMessage.Watermarks(List.of(more)));
                 break;
@@ -236,7 +236,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
     /** A child that acks a batch which this node lacks has already waited for the tree, so this node waits less. */
     private void requestIfMissing(PublisherLog log, Address child, long number) {
         if (log.local || log.hasSeen(number)) return;
-        if (!log.isReliable() || number <= log.contiguousUpTo() + PublisherLog.MAX_AHEAD)
+        if (!log.isReliable() || number <= log.contiguousUpTo() + context.maxAhead)
             gapRepair.addMissing(new BatchId(log.key, number), child, context.settings.ackTimeoutNanos());
     }
 

@@ -2,6 +2,8 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.Protocol.Effect;
@@ -61,6 +63,13 @@ final class TopicContext {
 
     final String self;
     final TopicSettings settings;
+    final Limits limits;
+    /** How far beyond a gap batches are accepted. This bounds memory if a batch never arrives. */
+    final int maxAhead;
+    /** The reordering window of best-effort batches. */
+    final int reorderWindow;
+    /** At this many unacked batches, further ones go reliably: unlike UDP, that has congestion control. */
+    final int maxUnreliable;
     final Topology topology;
     final Timers<Timer> timers = new Timers<>();
     final LinkedHashMap<Long, PublisherLog> logs = new LinkedHashMap<>(); // least recently used first
@@ -94,6 +103,10 @@ final class TopicContext {
         this.self = self;
         this.generation = Math.max(1, generation);
         this.settings = settings;
+        limits = settings.limits();
+        maxAhead = limits.get(Limit.BATCHES_AHEAD);
+        reorderWindow = Math.max(2, maxAhead / 8);
+        maxUnreliable = Math.ceilDiv(limits.get(Limit.BATCHES_IN_FLIGHT), 8);
         topology = Topology.of(self, settings);
     }
 
@@ -156,7 +169,7 @@ final class TopicContext {
         PeerLink existing = peers.get(address);
         if (existing != null) return existing;
         setNoLater(Task.SWEEP, nowNanos + SWEEP_NANOS); // the sweep removes the link unless the peer is a neighbor
-        PeerLink link = new PeerLink(address, nowNanos);
+        PeerLink link = new PeerLink(this, address);
         peers.put(address, link);
         return link;
     }

@@ -153,7 +153,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                 ranges.add(new SequenceRange(log.key, first, last));
                 first = log.retained.higherKey(last);
             }
-            for (Available run : log.beyondGap(Long.MAX_VALUE, PublisherLog.MAX_AHEAD))
+            for (Available run : log.beyondGap(Long.MAX_VALUE, context.maxAhead))
                 ranges.add(new SequenceRange(log.key, run.first(), run.number()));
         }
         return ranges;

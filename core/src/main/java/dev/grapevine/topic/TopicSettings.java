@@ -1,5 +1,7 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.core.Limits;
+
 /**
  * Settings of {@link TopicProtocol}. The multiples of the RTT are choices; what matters is their order, which gives
  * each kind of repair time before a costlier one starts.
@@ -13,12 +15,18 @@ package dev.grapevine.topic;
  * @param partialView whether membership reports only a few neighbors; the node then links to all of them
  */
 public record TopicSettings(
-        long roundTripNanos, long bufferBytes, long queueBytes, long historyNanos, boolean partialView) {
+        long roundTripNanos, long bufferBytes, long queueBytes, long historyNanos, boolean partialView, Limits limits) {
     public TopicSettings {
         if (roundTripNanos < 1 || roundTripNanos > 10_000_000_000L)
             throw new IllegalArgumentException("roundTripNanos must be in 1..10^10: " + roundTripNanos);
         if (bufferBytes < 2 << 20)
             throw new IllegalArgumentException("bufferBytes must be at least 2 MiB: " + bufferBytes);
+    }
+
+    /** Creates settings with the default limits. */
+    public TopicSettings(
+            long roundTripNanos, long bufferBytes, long queueBytes, long historyNanos, boolean partialView) {
+        this(roundTripNanos, bufferBytes, queueBytes, historyNanos, partialView, Limits.DEFAULT);
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberSnapshot;
@@ -121,5 +122,10 @@ final class FixedContext implements RingContext, ProtocolContext {
     @Override
     public int maxDatagramBytes() {
         return 1_200;
+    }
+
+    @Override
+    public Limits limits() {
+        return Limits.DEFAULT;
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limits;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -19,10 +20,10 @@ class BoundedHistoryTest {
     @Test
     void historiesThatHaveForkedMergeWithoutCountingTwice() {
         RetiredOrigins common = with(RetiredOrigins.NONE, 1, 600);
-        RetiredOrigins left = with(common, 601, 605).withHorizon(205, 0);
+        RetiredOrigins left = with(common, 601, 605).withHorizon(205, 0, Limits.DEFAULT);
         RetiredOrigins right = with(common, 605, 607);
         for (RetiredOrigins merged :
-                List.of(left.merge(right), right.merge(left), left.merge(right).merge(left))) {
+                List.of(left.merge(right, Limits.DEFAULT), right.merge(left, Limits.DEFAULT), left.merge(right, Limits.DEFAULT).merge(left, Limits.DEFAULT))) {
             assertThat(merged.position()).isEqualTo(new RetiredOrigins.Position(607, 502, 205, 205));
             assertThat(LongStream.of(105, 106, 601, 607).map(merged::lastVersion))
                     .containsExactly(0L, 1L, 1L, 1L);
@@ -67,7 +68,7 @@ class BoundedHistoryTest {
 
     @Test
     void theDeletesOfABusyMapDoNotDisplaceThoseOfAnother() {
-        CollectedDeletes deletes = new CollectedDeletes();
+        CollectedDeletes deletes = new CollectedDeletes(Limits.DEFAULT);
         deletes.add(KEY, 1);
         for (int i = 2; i <= 2000; i++) deletes.add(StateKey.shared("busy", "k" + i), i);
         assertThat(deletes.toArray()).hasSize(2 * CollectedDeletes.CAPACITY);

@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limits;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -77,7 +78,7 @@ class ConcurrentReadsIT {
                             0);
                     CounterState.Compaction step = CounterState.of(CounterState.entries(store, "chits"))
                             .getFirst()
-                            .compact(origin -> false, true);
+                            .compact(origin -> false, true, Limits.DEFAULT);
                     step.deleted().forEach(this::drop);
                     CounterRun base = step.base();
                     if (base != null) base.write(store, WRITER, CounterRun.valueOf(step.ledger()));

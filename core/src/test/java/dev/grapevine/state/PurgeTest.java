@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limit;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +20,7 @@ class PurgeTest {
         List<StateStore> stores = List.of(Stores.empty(), Stores.empty());
         String map = Namespaces.lwwMap("x");
         for (StateStore store : stores)
-            for (int i = 0; i < LwwTombstones.MAX_TOMBSTONES; i++)
+            for (int i = 0; i < Limit.TOMBSTONES.defaultValue(); i++)
                 store.put(Origin.writer(1), StateKey.shared(map, "old" + i), null, Value.DELETED, 1);
         StateCluster cluster = new StateCluster(StateCluster.settings(SECOND / 5), 1, stores);
         cluster.checkInvariants = false;

@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limit;
 import org.junit.jupiter.api.Test;
 
 class StateStoreTest {
@@ -39,13 +40,13 @@ class StateStoreTest {
     @Test
     void manyTombstonesAreCollectedInStepsAndOneThatWasRewrittenMeanwhileStays() {
         StateStore store = Stores.empty();
-        for (int i = 0; i < 3 * TombstoneCollector.MAX_KEYS_PER_STEP; i++) {
+        for (int i = 0; i < 3 * Limit.KEYS_PER_SWEEP.defaultValue(); i++) {
             StateKey key = i == 0 ? KEY : StateKey.shared("mx", "" + i);
             store.put(LOCAL, key, null, Value.of(new byte[1]), 0);
             store.remove(LOCAL, key, null);
         }
         assertThat(store.collector.collect(store.collector.requiredVersions(10)))
-                .isEqualTo(TombstoneCollector.MAX_KEYS_PER_STEP);
+                .isEqualTo(Limit.KEYS_PER_SWEEP.defaultValue());
         store.put(LOCAL, KEY, null, Value.of(new byte[1]), 0);
         while (store.collector.isSweeping()) store.collector.step();
         assertThat(store.entries()).containsOnlyKeys(KEY);

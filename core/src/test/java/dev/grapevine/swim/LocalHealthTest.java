@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.membership.Profile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -9,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class LocalHealthTest {
     private static LocalHealth health() {
-        return new MembershipContext(MembershipSettings.of(Profile.LAN), Members.member(0), Members.random(1)).health;
+        return new MembershipContext(MembershipSettings.of(Profile.LAN), Limits.DEFAULT, Members.member(0), Members.random(1)).health;
     }
 
     @Test

@@ -4,6 +4,7 @@ import static dev.grapevine.swim.DrivenNode.INTERVAL;
 import static dev.grapevine.swim.Members.address;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
@@ -95,7 +96,7 @@ class QuarantineTest {
 
     @Test
     void withoutDirectAcksAQuarantineLastsTenHoldDowns() {
-        MembershipContext context = new MembershipContext(DrivenNode.LAN, Members.member(0), Members.random(1));
+        MembershipContext context = new MembershipContext(DrivenNode.LAN, Limits.DEFAULT, Members.member(0), Members.random(1));
         context.table.add(Members.member(1), Members.NO_PROVENANCE);
         while (!context.flapDamper.suppressesRefutation(0, Status.FAILED)) context.nowNanos += 10 * INTERVAL;
 

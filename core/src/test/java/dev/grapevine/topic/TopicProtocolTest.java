@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -418,8 +419,8 @@ class TopicProtocolTest {
         receive(C, ack(KEY, 1), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 2; i <= 600; i++) effects.addAll(receive(B, payload(i, 0), i));
-        assertThat(payloads(effects, false)).hasSize(PeerLink.MAX_UNRELIABLE);
-        assertThat(payloads(effects, true)).hasSize(PeerLink.WINDOW_BATCHES - PeerLink.MAX_UNRELIABLE);
+        assertThat(payloads(effects, false)).hasSize(node.context.maxUnreliable);
+        assertThat(payloads(effects, true)).hasSize(Limit.BATCHES_IN_FLIGHT.defaultValue() - node.context.maxUnreliable);
         assertThat(sequences(effects)).hasSize(599);
         assertThat(payloads(receive(C, ack(KEY, 3), 600), true)).containsExactly(514L, 515L);
     }
@@ -463,7 +464,7 @@ class TopicProtocolTest {
         for (int i = 0; i < 1_000; i++) effects.addAll(publish(Guarantee.RELIABLE, BYTES, 0));
         assertThat(completions(effects)).isEqualTo(1); // only the first is sent until the tree is built
         assertThat(completions(receive(B, new Want(LOCAL.key(), 1, 1, true), 1)))
-                .isEqualTo(PeerLink.WINDOW_BATCHES - 1);
+                .isEqualTo(Limit.BATCHES_IN_FLIGHT.defaultValue() - 1);
         assertThat(completions(receive(B, ack(LOCAL.key(), 3), 2))).isEqualTo(3);
     }
 
@@ -654,7 +655,7 @@ class TopicProtocolTest {
         receive(B, new Want(publisher.key(), 1, 1, true), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 0; i < 600; i++) effects.addAll(publish(Guarantee.BEST_EFFORT, BYTES, 1));
-        assertThat(completions(effects)).isEqualTo(PeerLink.WINDOW_BATCHES - 1);
+        assertThat(completions(effects)).isEqualTo(Limit.BATCHES_IN_FLIGHT.defaultValue() - 1);
         assertThat(completions(receive(B, ack(publisher.key(), 9, 0), 2))).isEqualTo(9);
         // Unacked messages eventually leave the window, so a publisher never blocks indefinitely.
         assertThat(tick(401 * MS))

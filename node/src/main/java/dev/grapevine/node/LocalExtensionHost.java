@@ -1,5 +1,6 @@
 package dev.grapevine.node;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.management.Management;
 import dev.grapevine.node.health.MachineHealth;
 import dev.grapevine.node.lifecycle.Suspension;
@@ -28,6 +29,7 @@ record LocalExtensionHost(
         MachineHealth health,
         Suspension suspension,
         long heapBytes,
+        Limits limits,
         boolean hasArbiter,
         boolean hasSeeds)
         implements ExtensionHost {

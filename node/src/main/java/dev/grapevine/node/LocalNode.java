@@ -230,6 +230,7 @@ final class LocalNode implements Grapevine {
                 router.health(),
                 suspension,
                 config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes()),
+                machine.settings().protocols().limits(),
                 config.arbiter != null,
                 !config.seeds().isEmpty() || !config.seedProviders.isEmpty());
         ManagementHandler requests = new ManagementHandler(

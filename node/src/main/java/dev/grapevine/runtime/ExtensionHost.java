@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.core.Limits;
 import dev.grapevine.management.Management;
 import dev.grapevine.ring.GroupView;
 import java.time.Duration;
@@ -33,6 +34,9 @@ public interface ExtensionHost {
 
     /** Returns the heap that the node sizes its limits by. */
     long heapBytes();
+
+    /** Returns the internal limits, which only a simulation shrinks. */
+    Limits limits();
 
     /** Returns whether the node has finished its initial sync, or has assumed a cold start. */
     boolean hasSynced();

@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,7 @@ public final class BucketClient {
     public void take(Charge charge, long timeoutNanos, Consumer<ChargeResult> onDone) {
         String owner = owner(charge);
         if (group.stalledNanos(owner) >= timeoutNanos
-                || pending.size() >= Group.MAX_REQUESTS
+                || group.limits.isReached(Limit.PENDING_CHARGES, pending.size())
                 || group.hasBacklog(owner)) {
             onDone.accept(ChargeResult.UNDECIDED);
             return;

@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.ring.OwnerTable;
 import java.nio.LongBuffer;
 import java.util.ArrayDeque;
@@ -28,7 +29,7 @@ final class BucketOwner {
         if (group.barrier.ensureComplete()
                 || group.hasRetained(Charge.slotOf(take.charge().key())))
             group.send(from, new GroupMessage.Taken(take.id(), buckets.take(take.charge(), group.nowNanos)));
-        else if (group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS && deferred.size() < Group.MAX_REQUESTS)
+        else if (group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS && !group.limits.isReached(Limit.DEFERRED_CHARGES, deferred.size()))
             deferred.add(new Deferred(from, take));
         else group.send(from, new GroupMessage.Taken(take.id(), ChargeResult.UNDECIDED));
     }

@@ -1,5 +1,7 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Backoff;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +20,7 @@ final class Channel {
     final String peer;
     final ArrayDeque<GroupMessage> unacked = new ArrayDeque<>();
     private final long epoch;
+    private final int maxMessages;
     private long acked;
     private long sent;
     private long sentNanos;
@@ -27,7 +30,8 @@ final class Channel {
     private long retryNanos;
     private long unansweredSinceNanos = Long.MAX_VALUE;
 
-    Channel(String peer, long epoch) {
+    Channel(String peer, long epoch, Limits limits) {
+        maxMessages = limits.get(Limit.MESSAGES_PER_FRAME);
         this.peer = peer;
         this.epoch = epoch;
     }
@@ -49,9 +53,9 @@ final class Channel {
     }
 
     Frame frame(long nowNanos) {
-        List<GroupMessage> messages = new ArrayList<>(Math.min(unacked.size(), Frame.MAX_MESSAGES));
+        List<GroupMessage> messages = new ArrayList<>(Math.min(unacked.size(), maxMessages));
         for (GroupMessage message : unacked) {
-            if (messages.size() == Frame.MAX_MESSAGES) break;
+            if (Limit.MESSAGES_PER_FRAME.crossedIf(messages.size() == maxMessages)) break;
             messages.add(message);
         }
         sent = acked + messages.size();

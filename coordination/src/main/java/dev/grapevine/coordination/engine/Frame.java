@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
@@ -13,7 +14,7 @@ import java.util.List;
  * @param received how many messages the sender has from the receiver
  */
 public record Frame(long epoch, long first, long received, List<GroupMessage> messages) implements Encodable {
-    static final int MAX_MESSAGES = 512;
+    static final int MAX_MESSAGES = Limit.MESSAGES_PER_FRAME.defaultValue();
 
     /** The response of a node that is in another epoch. It also serves to decode frames. */
     public static final Frame NONE = new Frame(0, 0, 0, List.of());

@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.Slots;
@@ -22,10 +23,11 @@ final class Group {
     static final int MAX_REQUESTS = 1 << 16;
 
     final String self;
+    final Limits limits;
     final Timers<Runnable> timers = new Timers<>();
     final Map<String, Channel> channels = new LinkedHashMap<>();
     final ArrayDeque<GroupMessage> loopback = new ArrayDeque<>();
-    final RetainedSlots retained = new RetainedSlots();
+    final RetainedSlots retained;
     GroupView view = GroupView.NONE;
     long nowNanos;
     long epochMillis;
@@ -36,7 +38,9 @@ final class Group {
     private boolean isHandingOver;
     private long lastId;
 
-    Group(String self) {
+    Group(String self, Limits limits) {
+        this.limits = limits;
+        retained = new RetainedSlots(limits);
         this.self = self;
         barrier = new EpochBarrier(this);
     }
@@ -109,7 +113,7 @@ final class Group {
     }
 
     Channel channel(String peer) {
-        return channels.computeIfAbsent(peer, name -> new Channel(name, view.epoch()));
+        return channels.computeIfAbsent(peer, name -> new Channel(name, view.epoch(), limits));
     }
 
     /** Sends a message, unless the member is empty. Whatever matters is sent again in the next epoch. */

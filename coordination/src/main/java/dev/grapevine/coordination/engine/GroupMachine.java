@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.ring.GroupView;
 import java.util.BitSet;
 import java.util.List;
@@ -37,9 +38,9 @@ public final class GroupMachine {
     private long endEpochNanos;
 
     /** Creates the machine. The salt need only be hard to guess from outside. */
-    public GroupMachine(String self, long heapBytes, long salt, JobStore store, Output output) {
+    public GroupMachine(String self, long heapBytes, Limits sizes, long salt, JobStore store, Output output) {
         this.output = output;
-        group = new Group(self);
+        group = new Group(self, sizes);
         registers = new Registers(group, key -> jobs().onRead(key));
         locks = new LockClient(group);
         lockTable = new LockTable(group, registers);

@@ -1,6 +1,6 @@
 package dev.grapevine.coordination.engine;
 
-import dev.grapevine.protocol.MemberTree;
+import dev.grapevine.core.Limit;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.wire.Hash;
 
@@ -44,7 +44,7 @@ final class JobStandby {
     private int steps() {
         int steps = 0;
         long rank = Math.unsignedMultiplyHigh(draw, group.view.members().size());
-        for (rank /= MemberTree.MAX_FLAT; rank > 0; rank /= GROWTH) steps++;
+        for (rank /= group.limits.get(Limit.FLAT_TREE_MEMBERS); rank > 0; rank /= GROWTH) steps++;
         return steps == 0 || version().writer().equals(group.self) ? 0 : steps;
     }
 

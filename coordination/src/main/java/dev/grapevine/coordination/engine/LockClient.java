@@ -1,6 +1,7 @@
 package dev.grapevine.coordination.engine;
 
 import dev.grapevine.coordination.engine.Acquisition.State;
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,12 +17,14 @@ public final class LockClient {
     private static final long RELEASE_TIMEOUT_NANOS = 1_000_000_000;
 
     private final Group group;
+    private final int maxLocks;
     private final Map<Long, Acquisition> acquisitions = new LinkedHashMap<>();
     private final Map<Long, Runnable> releases = new LinkedHashMap<>(); // what to do once the owner has confirmed
     private boolean isClosed;
 
     LockClient(Group group) {
         this.group = group;
+        maxLocks = group.limits.get(Limit.LOCKS_PER_MEMBER);
     }
 
     /** Asks for one of the application's locks. */
@@ -32,9 +35,9 @@ public final class LockClient {
     Acquisition request(String lock, Acquisition.Mode mode, long timeoutNanos, Acquisition.Listener listener) {
         Acquisition acquisition = new Acquisition(lock, mode, listener);
         // The application's locks leave room for those of jobs.
-        int limit = lock.startsWith(Keys.LOCK) ? Group.MAX_REQUESTS / 2 : Group.MAX_REQUESTS;
+        int limit = lock.startsWith(Keys.LOCK) ? maxLocks : Group.MAX_REQUESTS;
         if (isClosed) fail(acquisition, Failure.CLOSED);
-        else if (acquisitions.size() >= limit || group.hasBacklog(owner(acquisition)))
+        else if (Limit.LOCKS_PER_MEMBER.crossedIf(acquisitions.size() >= limit) || group.hasBacklog(owner(acquisition)))
             fail(
                     acquisition,
                     Failure.rejected(

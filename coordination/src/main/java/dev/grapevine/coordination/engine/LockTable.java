@@ -1,5 +1,7 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.ring.GroupView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,7 +21,6 @@ import java.util.function.Predicate;
 final class LockTable {
     private static final int EPOCH_SHIFT =
             11; // epochs follow the wall clock's microseconds, so tokens fit until the year 2112
-    static final int TOKENS_PER_EPOCH = GroupView.EPOCH_STEP << EPOCH_SHIFT;
 
     private record Ticket(String member, long id) {}
 
@@ -51,6 +52,7 @@ final class LockTable {
 
     private final Group group;
     private final Registers registers;
+    private final int maxGrants;
     private final Map<String, Lock> locks = new LinkedHashMap<>();
     private final Map<Ticket, GroupMessage.Acquire> deferred =
             new LinkedHashMap<>(); // until the sync, or the next epoch
@@ -60,6 +62,8 @@ final class LockTable {
     LockTable(Group group, Registers registers) {
         this.group = group;
         this.registers = registers;
+        maxGrants = group.limits.get(Limit.LOCK_TOKENS_PER_EPOCH);
+        Invariant.check(maxGrants <= GroupView.EPOCH_STEP << EPOCH_SHIFT, "the tokens of an epoch lie below those of the next");
     }
 
     void onEpoch() {
@@ -80,7 +84,7 @@ final class LockTable {
     }
 
     boolean needsNewEpoch() {
-        return grants >= TOKENS_PER_EPOCH * 3 / 4;
+        return Limit.LOCK_TOKENS_PER_EPOCH.crossedIf(grants >= maxGrants * 3 / 4);
     }
 
     /** Members that follow the protocol never ask for more than half of this. The rest is for unconfirmed holds. */
@@ -101,7 +105,7 @@ final class LockTable {
     void onAcquire(String from, GroupMessage.Acquire request) {
         Ticket ticket = new Ticket(from, request.id());
         if (isFull()) return;
-        if (!(group.barrier.ensureComplete() || needsNoBarrier(request)) || grants == TOKENS_PER_EPOCH) {
+        if (!(group.barrier.ensureComplete() || needsNoBarrier(request)) || grants == maxGrants) {
             deferred.put(ticket, request);
             return;
         }
@@ -161,7 +165,7 @@ final class LockTable {
         }
         long reservedNanos = registers.get(lock.name).timeToLiveNanos();
         if (reservedNanos > 0) group.after(reservedNanos, lock);
-        else if (grants < TOKENS_PER_EPOCH) {
+        else if (grants < maxGrants) {
             Hold hold = new Hold(lock.waiters.remove(), (group.view.epoch() << EPOCH_SHIFT) + grants++, true);
             lock.holds.add(hold);
             group.send(hold.ticket.member, new GroupMessage.Granted(hold.ticket.id, hold.token));

@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -104,11 +105,11 @@ public final class Registers {
         Failure notHeld = Failure.rejected(RejectionReason.CONFLICT, "the lock is not held any more");
         Register before = get(lock.lock);
         if (lock.state != Acquisition.State.HELD) onFailure.accept(notHeld);
-        else if (stored.size() + rounds.size() >= MAX_REGISTERS / 4
+        else if (group.limits.isReached(Limit.RESERVATIONS, stored.size() + rounds.size())
                 || group.channels.keySet().stream().anyMatch(group::hasBacklog))
             onFailure.accept(Failure.rejected(
                     RejectionReason.OVERLOADED,
-                    "the group has " + MAX_REGISTERS / 4 + " reservations, or a member does not respond"));
+                    "the group has " + group.limits.get(Limit.RESERVATIONS) + " reservations, or a member does not respond"));
         else
             write(
                     before.next(lock, group.self, new byte[0], Math.max(nanos, before.timeToLiveNanos())),

@@ -1,5 +1,7 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
 import java.util.ArrayList;
@@ -11,10 +13,12 @@ import java.util.List;
  * member there, and so no barrier of that epoch was complete.
  */
 final class RetainedSlots {
-    /** Bounds the memory of an idle owner, which completes no barriers. Beyond it, all keys wait for one. */
-    private static final int MAX_TABLES = 8;
-
+    private final Limits limits;
     private final List<OwnerTable> tables = new ArrayList<>(); // empty if nothing is retained
+
+    RetainedSlots(Limits limits) {
+        this.limits = limits;
+    }
 
     /** Call this while the barrier is still that of {@code before}. */
     void onView(GroupView before, GroupView next, EpochBarrier barrier) {
@@ -22,7 +26,8 @@ final class RetainedSlots {
             tables.clear();
             tables.add(before.owners());
         }
-        if (next.session() == 0 || next.session() != before.session() || tables.size() == MAX_TABLES) tables.clear();
+        // The limit bounds the memory of an idle owner, which completes no barriers. Beyond it, all keys wait for one.
+        if (next.session() == 0 || next.session() != before.session() || limits.isReached(Limit.RETAINED_OWNER_TABLES, tables.size())) tables.clear();
         if (!tables.isEmpty()
                 && !tables.getLast().participants().equals(next.owners().participants())) tables.add(next.owners());
     }

@@ -2,6 +2,7 @@ package dev.grapevine.coordination.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
@@ -21,7 +22,7 @@ class GroupMachineTest {
     private static final GroupView VIEW = new GroupView(
             1,
             List.of("a", "b"),
-            new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0),
+            new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0, Limits.DEFAULT),
             new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
             1);
 
@@ -55,7 +56,7 @@ class GroupMachineTest {
     }
 
     private static GroupMachine machine() {
-        GroupMachine machine = new GroupMachine("a", 1 << 20, 0, new Surroundings(), new Surroundings());
+        GroupMachine machine = new GroupMachine("a", 1 << 20, Limits.DEFAULT, 0, new Surroundings(), new Surroundings());
         machine.begin(VIEW, 0, 0);
         return machine;
     }
