@@ -49,7 +49,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
 
     /** What is wrong, most serious first. The runbook has an entry for each. */
     public enum Kind {
-        /** The node was closed, or has left the cluster. */
+        /** The node was closed, has left the cluster, or has stopped because an invariant was violated. */
         CLOSED(Feature.NODE, "grapevine members --addr PEER"),
         /** The event loop has done nothing for 20 s, while the rest of the process ran. */
         EVENT_LOOP_STALLED(Feature.NODE, "jcmd PID Thread.print"),

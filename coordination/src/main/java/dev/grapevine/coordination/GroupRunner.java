@@ -95,12 +95,18 @@ final class GroupRunner implements GroupMachine.Output {
         T result;
         List<Runnable> due;
         synchronized (this) {
-            boolean isClosed = driver.closed().isDone();
+            boolean isClosed = driver.closed().isDone() || driver.violation() != null;
             long nowNanos = driver.machineNanos();
-            machine.begin(isClosed ? GroupView.NONE : view.get(), nowNanos, driver.epochMillis());
-            result = input.apply(machine);
-            if (isClosed) machine.close();
-            else wakeAt(machine.end(), nowNanos);
+            try {
+                machine.begin(isClosed ? GroupView.NONE : view.get(), nowNanos, driver.epochMillis());
+                result = input.apply(machine);
+                if (isClosed) machine.close();
+                else wakeAt(machine.end(), nowNanos);
+            } catch (AssertionError violation) {
+                effects.clear(); // nothing that was decided in an impossible state may take effect
+                driver.abort(violation);
+                throw violation;
+            }
             if (!waits.isEmpty()) waits.removeIf(wait -> tryEnd(wait, isClosed, nowNanos));
             due = effects;
             effects = new ArrayList<>();

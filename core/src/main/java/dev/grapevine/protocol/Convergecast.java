@@ -25,6 +25,7 @@ public final class Convergecast {
         reported.or(members);
         if (!awaited.intersects(members)) return false;
         awaited.andNot(members);
+        assert !awaited.intersects(reported) : "a member that has reported is not awaited";
         dueNanos = Math.min(dueNanos, nowNanos + (isComplete() ? 0 : lingerNanos));
         return true;
     }

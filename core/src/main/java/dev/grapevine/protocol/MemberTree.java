@@ -2,6 +2,7 @@ package dev.grapevine.protocol;
 
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.internal.Recordable;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -66,6 +67,7 @@ public final class MemberTree implements Recordable {
         int position = first;
         for (List<Integer> branch : branches) {
             int index = branch.getFirst();
+            Invariant.check(position + branch.size() <= size() && ends[position] == 0, "each member has its own position in a tree");
             positions[index] = (char) position;
             indexes[position] = (char) index;
             ends[position] = (char) (position + branch.size());

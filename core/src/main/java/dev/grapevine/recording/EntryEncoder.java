@@ -123,7 +123,7 @@ public final class EntryEncoder {
      * @param nextDeadlineNanos the machine's next deadline
      * @param thrown the exception that the machine threw; null if there was none
      */
-    public ByteBuffer result(Effects effects, long nextDeadlineNanos, @Nullable RuntimeException thrown) {
+    public ByteBuffer result(Effects effects, long nextDeadlineNanos, @Nullable Throwable thrown) {
         if (thrown == null) {
             int count = effects.list().size();
             out.varint(count * 2L);

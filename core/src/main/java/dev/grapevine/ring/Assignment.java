@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.internal.Recordable;
 import java.util.List;
 
@@ -38,6 +39,7 @@ public final class Assignment implements Recordable {
                 long slotToken = (slots.word(i) & bit) == 0 ? token : tokens[from++];
                 if ((next.word(i) & bit) != 0) nextTokens[to++] = slotToken;
             }
+        Invariant.check(from == tokens.length && to == nextTokens.length, "each slot has one fencing token");
         return new Assignment(next, nextTokens);
     }
 

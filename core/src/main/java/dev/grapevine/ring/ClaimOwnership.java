@@ -1,7 +1,9 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Backoff;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.ring.Handoff.Progress;
 import dev.grapevine.ring.OwnerTable.Participant;
@@ -118,6 +120,7 @@ final class ClaimOwnership implements OwnershipStrategy {
             untried.addAll(claims.keySet());
         }
         unavailableReason = waitReason(goal, context);
+        if (hasStarted && context.hasPassed(validUntil)) CoverageProbe.CLAIM_LAPSED.hit();
         if (hasStarted && context.hasPassed(validUntil)) flaps++;
         if (context.hasPassed(validUntil) || !unavailableReason.isEmpty()) {
             holdings.clear();
@@ -136,6 +139,8 @@ final class ClaimOwnership implements OwnershipStrategy {
         }
         if (needsUpdate || now >= acquireNanos) update(context);
         if (weight > announcedWeight || holdings.isReleased()) announcedWeight = weight;
+        Invariant.check(announcedWeight >= weight, "a member announces a higher weight before it claims slots for it");
+        Invariant.check(weight > 0 && unavailableReason.isEmpty() || holdings.slots().isEmpty(), "a member that takes no part holds no slots");
         if (holdings.isReleased()) grantClaims(context);
         advanceClaimBarrier(context);
         if (now >= nextClaimNanos()) sendClaims(context);
@@ -153,6 +158,7 @@ final class ClaimOwnership implements OwnershipStrategy {
         if (agreed == null) return;
         if (agreed.hasEstablished()) settledNanos = 0;
         if (context.nowNanos() < settledNanos) return;
+        CoverageProbe.CLAIM_AGREED_ALONG_TREE.hit();
         isEstablished = true;
         update(context);
     }

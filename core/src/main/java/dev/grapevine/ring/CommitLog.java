@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.ring.RingMessage.Commit;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,10 @@ final class CommitLog {
     /** Returns what leads from the configuration with this fingerprint to the current one. */
     Commit since(long base, Configuration current) {
         for (int i = 0; i < deltas.size(); i++)
-            if (deltas.get(i).base() == base) return new Commit(List.copyOf(deltas.subList(i, deltas.size())));
+            if (deltas.get(i).base() == base) {
+                CoverageProbe.CONFIGURATION_CAUGHT_UP.hit();
+                return new Commit(List.copyOf(deltas.subList(i, deltas.size())));
+            }
         return new Commit(current);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.CoverageProbe;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,6 +40,7 @@ final class FlapDamping {
         flapNanos.add(now);
         if (flapNanos.size() < FLAPS) return;
         long longest = Math.max(now - flapNanos.get(1), flapNanos.get(1) - flapNanos.removeFirst());
+        CoverageProbe.RING_MEMBER_DAMPED.hit();
         untilNanos = now + Math.max(MIN_HOLD_DOWN_NANOS, 2 * longest);
     }
 

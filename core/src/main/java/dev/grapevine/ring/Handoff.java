@@ -1,5 +1,7 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,7 @@ final class Handoff {
      * @param progress by index in the table
      */
     static Slots available(Slots wanted, OwnerTable table, int self, List<Progress> progress) {
+        Invariant.check(progress.size() == table.participants().size(), "a hand-off considers every participant");
         Slots available = wanted;
         List<Integer> silent = new ArrayList<>();
         for (int i = 0; i < progress.size(); i++) {
@@ -36,6 +39,7 @@ final class Handoff {
             if (other.releasing == null) silent.add(i);
             else available = available.minus(other.releasing);
         }
+        if (!silent.isEmpty() && silent.size() < progress.size() - 1) CoverageProbe.HANDOFF_IN_PART.hit();
         if (silent.isEmpty()) return available;
         if (silent.size() == progress.size() - 1) return Slots.NONE;
         return available.filter(slot -> {

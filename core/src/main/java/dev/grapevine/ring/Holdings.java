@@ -1,5 +1,7 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.internal.Invariant;
+
 /** The slots that this node holds in one ring, and whether the application has let go of those it held before. */
 final class Holdings {
     private Assignment owned = Assignment.NONE;
@@ -23,10 +25,12 @@ final class Holdings {
     /** Holds exactly these slots from now on; new ones get {@code token}, which is 0 without a quorum. */
     void set(Slots next, long token) {
         if (next.isEmpty() && slots().isEmpty() || next.equals(slots())) return;
+        Invariant.check(released <= revocation, "the application confirms only revocations that have happened");
         Slots lost = slots().minus(next);
         if (!lost.isEmpty()) revocation++;
         releasing = releasing.union(lost);
         owned = owned.changeTo(next, token);
+        assert isReleased() == releasing.isEmpty() : "slots are being released exactly while a revocation is unconfirmed";
     }
 
     void clear() {

@@ -1,6 +1,8 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Handoff.Progress;
@@ -115,6 +117,7 @@ final class LeaseHolder {
     /** Ends the lease if its time is up. Call this before a grant can extend it, since it may not have gaps. */
     void checkLease(RingContext context) {
         if (!isLeased || !context.hasPassed(lease.until())) return;
+        CoverageProbe.LEASE_EXPIRED.hit();
         isLeased = false;
         lease.end();
         session = 0;
@@ -127,17 +130,21 @@ final class LeaseHolder {
         // A node that can send but not receive would otherwise keep its entry, and its keys would have no owner.
         resignNanos =
                 entry == null || now < grantedUntilNanos ? Long.MAX_VALUE : Math.min(resignNanos, now + GRACE_NANOS);
+        if (now >= resignNanos && !isResigning) CoverageProbe.LEASE_RESIGNED.hit();
         if (now >= resignNanos) isResigning = true;
         int limit = isResigning ? OwnershipStrategy.ABSENT : Math.min(weight, goal.weight());
         boolean leased = entry != null && !isResigning && !context.hasPassed(lease.until());
         if (!leased || limit == OwnershipStrategy.ABSENT) session = 0;
         else if (session == 0) session = ++lastSession;
+        Invariant.check(entry == null ? limit == OwnershipStrategy.ABSENT : limit <= entry.weight(), "a member holds slots for no more than the weight of its entry");
         if (needsUpdate || limit != weight || leased != isLeased) {
             needsUpdate = false;
             weight = limit;
             isLeased = leased;
             holdings.set(leased ? slots(context.selfName()) : Slots.NONE, configuration.epoch());
         }
+        Invariant.check(isLeased || holdings.slots().isEmpty(), "a member without a lease holds no slots");
+        Invariant.check(isLeased || session == 0, "a session ends with its lease");
     }
 
     private Slots slots(String self) {
@@ -145,6 +152,8 @@ final class LeaseHolder {
         Slots missing = mine.minus(holdings.slots());
         if (missing.isEmpty()) return mine;
         List<Entry> owners = owners();
+        Invariant.check(owners.size() == table.participants().size(), "the table of owners is that of the configuration");
+        assert owners.contains(entry) : "a member takes slots only under its own entry";
         List<Progress> progress = owners.stream()
                 .map(other -> new Progress(other.since(), other.released(), releasing.get(other.id())))
                 .toList();
@@ -171,6 +180,7 @@ final class LeaseHolder {
      * @param isLeaving whether the node gives up its vote
      */
     Report report(Goal goal, Attributes attributes, boolean isLeaving, RingContext context) {
+        Invariant.check(entry != null && !isResigning || holdings.slots().isEmpty(), "a member gives up its slots before its entry");
         if (entry == null) {
             // Slots would be without an owner if they went to a node that cannot get a lease.
             boolean joins = goal.weight() != OwnershipStrategy.ABSENT && lease.reachesQuorum(context.nowNanos());
@@ -235,6 +245,7 @@ final class LeaseHolder {
     }
 
     GroupView groupView() {
+        Invariant.check(session == 0 || entry != null, "only a member of a group has a session");
         if (entry != null && members.isEmpty()) {
             members = configuration.entries().stream().map(Entry::name).toList();
             tree = new MemberTree(configuration.entries(), ~configuration.firstEpoch(), limits);

@@ -1,6 +1,8 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.Configuration.Process;
@@ -188,6 +190,7 @@ final class LeaseOwnership implements OwnershipStrategy {
     }
 
     private boolean grant(long member, int echo, RingContext context) {
+        Invariant.check(proposer != null, "only a voter of the present epoch grants leases");
         boolean granted = context.ensurePersisted(configuration.epoch()) && voter.grant(member, context.nowNanos());
         if (granted && echo != 0) term.onEcho(member, lease.sentAt(echo));
         return granted;
@@ -213,6 +216,7 @@ final class LeaseOwnership implements OwnershipStrategy {
 
     private BatchRenewal grantAll(BatchRenew batch, Proposer current, RingContext context) {
         int index = configuration.voterIndex(process);
+        Invariant.check(index >= 0, "a batch is granted under a voter's own index");
         int echo = index < batch.echoes().size() ? batch.echoes().get(index) : 0;
         boolean granted = true;
         for (int i = batch.members().nextSetBit(0); i >= 0; i = batch.members().nextSetBit(i + 1)) {
@@ -244,6 +248,7 @@ final class LeaseOwnership implements OwnershipStrategy {
                     lease.nonces(),
                     nextMillis);
             if (request.from().equals(context.node().self().address())) {
+                CoverageProbe.RENEWAL_BATCHED.hit();
                 lease.onRenewal(response, now);
                 holder.onGrant();
                 if (response.round() == lease.lastRound()) retryNanos = Long.MAX_VALUE;
@@ -288,6 +293,9 @@ final class LeaseOwnership implements OwnershipStrategy {
     }
 
     private void adopt(Configuration next, RingContext context) {
+        Invariant.check(next.epoch() > configuration.epoch(), "epochs, and so fencing tokens, only grow");
+        assert next.isValid() : "a configuration is sorted and has no more voters than its target";
+        if (next.firstEpoch() == configuration.firstEpoch() && next.votersEpoch() != configuration.votersEpoch()) CoverageProbe.VOTERS_CHANGED.hit();
         boolean votersChanged = next.votersEpoch() != configuration.votersEpoch();
         // One of two voters is evicted only with its own vote, after the other has been away.
         boolean hasConsented = proposer != null
@@ -339,6 +347,9 @@ final class LeaseOwnership implements OwnershipStrategy {
         if (!isBusy && poll.nextEpoch() > recoveryEpoch) {
             // Of concurrent takeovers the arbiter picks one, so this node takes part in all under one id.
             if (!recovery.usesArbiter() || now >= recoveryUntilNanos) giveUpVote(context);
+            Invariant.check(poll.nextEpoch() > highestToken, "a recovery starts above every token that its members know");
+            Invariant.check(!holder.isLeased(), "a member with a lease takes part in no recovery");
+            Invariant.check(recovery.usesArbiter() || proposer == null, "a member of a recovery votes in no earlier configuration");
             recoveryEpoch = poll.nextEpoch();
             recoveryUntilNanos = now + time.promiseNanos() + Math.max(time.promiseNanos(), recoveryWaitNanos(now));
         }
@@ -361,6 +372,7 @@ final class LeaseOwnership implements OwnershipStrategy {
         process = context.random().nextLong();
         voter = new Voter(process);
         takeRoles(context);
+        Invariant.check(proposer == null && !holder.hasEntry(), "a new id has neither a vote nor an entry");
     }
 
     private long recoveryWaitNanos(long now) {
@@ -377,7 +389,10 @@ final class LeaseOwnership implements OwnershipStrategy {
         long now = context.nowNanos();
         this.goal = goal;
         hadEntry &= goal.weight() != ABSENT;
-        if (proposer != null && term.hasEnded()) giveUpVote(context);
+        if (proposer != null && term.hasEnded()) {
+            CoverageProbe.VOTER_DEPOSED.hit();
+            giveUpVote(context);
+        }
         if (members != this.members) {
             this.members = members;
             attributes = Attributes.of(settings, context.node().self());
@@ -387,7 +402,9 @@ final class LeaseOwnership implements OwnershipStrategy {
             if (configuration.epoch() == 0) renewNanos = 0; // one of them may know the configuration
         }
         holder.advance(goal, context);
+        Invariant.check(!holder.isLeased() || holder.hasEntry() && !context.hasPassed(lease.until()), "a member is leased only with an entry and within its time on both clocks");
         if (goal.weight() > announcedWeight || holdings.isReleased()) announcedWeight = goal.weight();
+        Invariant.check(announcedWeight != ABSENT || holdings.slots().isEmpty(), "a member that has withdrawn holds no slots");
         reachesQuorum = lease.reachesQuorum(now);
         if (!holder.isLeased()) countVoters(now);
         outages.update(holder.isLeased() ? hasFailedOwner : configuration.epoch() > 0 && goal.weight() != ABSENT, now);

@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.ring.RingMessage.BatchRenewal;
 import dev.grapevine.ring.RingMessage.Renewal;
 import java.util.ArrayDeque;
@@ -37,6 +38,7 @@ final class MemberLease {
 
     /** Grants of different sets of voters do not add up, but a lease that they have made remains valid. */
     void onConfiguration(Configuration next) {
+        Invariant.check(next.leaseQuorum() >= next.paxosQuorum(), "the voters of any lease overlap those of any eviction");
         Configuration previous = configuration;
         configuration = next;
         if (next.votersEpoch() == previous.votersEpoch() && next.voters().equals(previous.voters())) return;
@@ -112,7 +114,7 @@ final class MemberLease {
         nonces[index] = renewal.nonce();
         if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
         onGrant(index, sent, renewal.maxMillis());
-        until = until.max(reachedBy(configuration.leaseQuorum(), usable));
+        extend();
     }
 
     /** Takes the grants that the tree has collected in this epoch. */
@@ -124,12 +126,21 @@ final class MemberLease {
             heardNanos[index] = nowNanos;
             onGrant(index, sent, renewal.maxMillis());
         }
-        until = until.max(reachedBy(configuration.leaseQuorum(), usable));
+        extend();
+    }
+
+    private void extend() {
+        Deadline reached = reachedBy(configuration.leaseQuorum(), usable);
+        assert reached.nanos() <= grantedBy(configuration.paxosQuorum()).nanos() : "a lease ends before the grants of a majority of the voters do";
+        until = until.max(reached);
     }
 
     private void onGrant(int index, Deadline sent, int maxMillis) {
+        Invariant.check(granted.length == configuration.voters().size(), "grants are counted for the present voters");
+        Invariant.check(!sent.equals(Deadline.PAST), "a grant runs from a renewal that this lease has sent");
         granted[index] = granted[index].max(sent.plus(time.durationNanos()));
         usable[index] = usable[index].max(sent.plus(Math.min(time.millis(), maxMillis) * 1_000_000L));
+        Invariant.check(usable[index].nanos() <= granted[index].nanos(), "a lease is used for no longer than it was granted");
     }
 
     /** Returns until when this many of the present voters have granted the lease. */

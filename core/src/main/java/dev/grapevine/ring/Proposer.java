@@ -1,5 +1,7 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMessage.Accept;
@@ -55,6 +57,7 @@ final class Proposer {
     private @Nullable Proposal proposal; // null in phase 1
 
     Proposer(Configuration current, int index, Voter voter, MemberLease lease, int epochStep) {
+        Invariant.check(index >= 0 && index < current.voters().size(), "only a voter proposes");
         this.current = current;
         this.index = index;
         this.voter = voter;
@@ -90,6 +93,7 @@ final class Proposer {
     /** Gives way to another proposer that has started this ballot. */
     void onBallot(long other, RingContext context) {
         if (other <= highestBallot) return;
+        if (ballot > Prepare.PRE_VOTE && other != ballot) CoverageProbe.PROPOSER_YIELDED.hit();
         highestBallot = other;
         yields = Math.min(yields + 1, MAX_YIELD_FACTOR);
         stop(context.nowNanos() + context.random().nextLong(YIELD_NANOS / 2, yields * YIELD_NANOS));
@@ -191,6 +195,8 @@ final class Proposer {
         highestBallot = (Math.max(highestBallot, voter.promisedBallot()) / Configuration.MAX_VOTERS + 1)
                         * Configuration.MAX_VOTERS
                 + index;
+        Invariant.check(highestBallot > voter.promisedBallot(), "a new ballot exceeds those that this voter has promised");
+        Invariant.check(highestBallot % Configuration.MAX_VOTERS == index, "no two voters use the same ballot");
         return highestBallot;
     }
 
@@ -203,12 +209,16 @@ final class Proposer {
     }
 
     private void propose(RingContext context) {
+        Invariant.check(ballot != 0 && proposal == null, "a ballot has one proposal");
+        Invariant.check(promises.size() >= current.paxosQuorum(), "a proposal follows the promises of a majority");
+        assert promises.keySet().stream().allMatch(id -> current.voterIndex(id) >= 0) : "only the promises of voters count";
         long acceptedBallot = 0;
         for (Promise promise : promises.values())
             if (promise.acceptedBallot() > acceptedBallot) {
                 acceptedBallot = promise.acceptedBallot();
                 proposal = promise.accepted();
             }
+        if (proposal != null) CoverageProbe.ACCEPTED_PROPOSAL_ADOPTED.hit();
         if (proposal == null) {
             Set<Long> expired = reportedBy(current.paxosQuorum(), Promise::expired);
             Configuration next = plan(expired, reportedBy(current.paxosQuorum(), Promise::overdue), context);
@@ -217,6 +227,10 @@ final class Proposer {
                 checkNanos = context.nowNanos() + MemberLease.RETRY_NANOS;
                 return;
             }
+            Invariant.check(next.epoch() > current.epoch(), "each configuration has a higher epoch");
+            Invariant.check(next.firstEpoch() == current.firstEpoch(), "only a recovery begins a new term");
+            Invariant.check(next.votersEpoch() != current.votersEpoch() || next.voters().equals(current.voters()), "a change of voters is marked, so that the new ones wait out a lease");
+            assert expired.stream().noneMatch(id -> current.entry(id) != null && next.entry(id) != null) : "an evicted process loses its entry";
             proposal = new Proposal(ConfigurationDelta.between(current, next), List.copyOf(expired));
         }
         if (ballot == Prepare.PRE_VOTE) prepare(nextBallot(), context);
@@ -224,6 +238,8 @@ final class Proposer {
     }
 
     private void send(RingContext context) {
+        Invariant.check(ballot != 0, "a proposer that has given way sends nothing");
+        Invariant.check(proposal == null || ballot != Prepare.PRE_VOTE, "a pre-vote asks for no acceptance");
         dueNanos = context.nowNanos() + MemberLease.RETRY_NANOS;
         RingMessage.Body message =
                 proposal == null ? new Prepare(current.epoch(), ballot) : new Accept(current.epoch(), ballot, proposal);
@@ -234,6 +250,9 @@ final class Proposer {
 
     /** Tells the voters, the top of the tree, and those who asked for their removal. Others learn of theirs when they renew. */
     private void commit(Proposal chosen, RingContext context) {
+        Invariant.check(accepts.size() >= current.paxosQuorum(), "a configuration is chosen by a majority");
+        assert accepts.stream().allMatch(id -> current.voterIndex(id) >= 0) : "only the acceptances of voters count";
+        if (!chosen.evicted().isEmpty()) CoverageProbe.MEMBER_EVICTED.hit();
         Configuration next = chosen.next().applyTo(current);
         Set<String> members = new TreeSet<>();
         for (Configuration configuration : List.of(current, next))

@@ -1,6 +1,8 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -245,6 +247,7 @@ final class QuorumRecovery {
     private void claim(Takeover arbiter, RingContext context) {
         if (phase == Phase.WAITING && arbiter.record().equals(challenged)) {
             phase = Phase.CLAIMING;
+            Invariant.check(poll.nextEpoch() > challenged.epoch(), "a takeover starts above the epoch in the arbiter's record");
             arbiter.claim(poll.nextEpoch(), context);
         } else if (phase == Phase.WAITING || !arbiter.isCalling()) reset();
     }
@@ -295,11 +298,14 @@ final class QuorumRecovery {
                 || reply.pollId() != poll.id()
                 || !asked.contains(reply.process().name())) return;
         replies.put(reply.process().name(), reply);
+        if (reply.waitMillis() == PollReply.BUSY) CoverageProbe.RECOVERY_REFUSED.hit();
+        if (isLatecomer) CoverageProbe.RECOVERY_JOINED_LATE.hit();
         if (reply.waitMillis() == PollReply.BUSY || reply.epoch() > current.epoch()) reset();
         else if (replies.size() == asked.size()) dueNanos = context.nowNanos();
     }
 
     private void endPoll(RingMembers members, RingContext context) {
+        assert asked.containsAll(replies.keySet()) : "only members that were asked count in a recovery";
         int expected = 1;
         int votersWithMemory = 0;
         long highestToken = 0;
@@ -322,9 +328,12 @@ final class QuorumRecovery {
         else if (phase == Phase.ASKING) {
             // The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts.
             long epoch = Math.max(highestToken + EPOCH_MARGIN, context.node().epochMillis() * EPOCHS_PER_MILLI);
+            Invariant.check(epoch > highestToken, "a recovery starts above every token that its members know");
             asked.retainAll(replies.keySet());
             startPoll(Phase.COLLECTING_VOTES, epoch + context.random().nextLong(EPOCHS_PER_MILLI), context);
         } else {
+            Invariant.check(phase == Phase.COLLECTING_VOTES, "the wait for old leases starts after the members have given up their votes");
+            Invariant.check(usesArbiter || replies.size() >= Configuration.majority(expected), "without an arbiter, a recovery takes a majority of the expected members");
             phase = Phase.WAITING;
             timeoutNanos = context.nowNanos() + waitMillis * MS;
             dueNanos = Math.min(dueNanos, timeoutNanos);
@@ -332,6 +341,9 @@ final class QuorumRecovery {
     }
 
     private void commit(RingMembers members, RingContext context) {
+        Invariant.check(context.nowNanos() >= timeoutNanos, "a recovery waits until the leases of its members have ended");
+        Invariant.check(poll.nextEpoch() > 0, "a recovery has collected votes for its epoch");
+        Invariant.check(!usesArbiter || takeover != null && takeover.hasWon(), "with an arbiter, only the winner of its record recovers a ring");
         // Keys and votes are wasted on a member that has gone meanwhile.
         replies.keySet().removeIf(name -> members.live(name) == null);
         long epoch = poll.nextEpoch();
@@ -340,7 +352,10 @@ final class QuorumRecovery {
             entries.add(new Entry(reply.process(), reply.weight(), reply.attributes(), epoch, epoch));
         reset();
         if (entries.isEmpty()) return;
+        if (!usesArbiter && current.epoch() > 0) CoverageProbe.RING_RECOVERED.hit();
+        if (usesArbiter && current.epoch() > 0) CoverageProbe.RING_TAKEN_OVER.hit();
         Configuration first = Planner.first(epoch, entries);
+        assert first.isValid() : "a configuration is sorted and has no more voters than its target";
         for (Process voter : first.voters()) context.send(voter.name(), new Commit(first));
         for (String top : first.nonVoters(context.limits()).top()) context.send(top, new Commit(first));
     }

@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Limit;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.protocol.Convergecast;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.RingMessage.BatchRenew;
@@ -120,6 +121,7 @@ final class RenewalBatcher {
     }
 
     private void flush(RingContext context) {
+        Invariant.check(!waiting.isEmpty(), "a batch of renewals has a request");
         BitSet released = new BitSet();
         List<Integer> echoes = waiting.getFirst().body.echoes();
         for (Request request : waiting) {

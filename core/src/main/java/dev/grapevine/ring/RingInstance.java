@@ -1,6 +1,7 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Event;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -153,6 +154,8 @@ final class RingInstance {
                 hasLeft() ? "this node has left" : ownership.unavailableReason(),
                 warning.isEmpty() ? ownership.warning() : warning,
                 ownership.arbiterError());
+        Invariant.check(published == null || state.revocation() >= published.revocation(), "revocations are published in order");
+        Invariant.check(!hasLeft() || holdings.slots().isEmpty(), "a member that has left a ring holds no slots");
         Deadline until = hasLeft() ? Deadline.PAST : ownership.validUntil();
         // Other threads read between the two events, so a renewal must never seem to cover slots that were revoked.
         boolean isRevocation = published != null && published.revocation() != state.revocation();

@@ -1,6 +1,8 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
@@ -62,8 +64,10 @@ final class TermLease {
                     arbiter.unchallengedAt().plus(Math.min(record.leaseTime().termNanos(), leaseTime.termNanos())));
         if (!arbiter.mayWrite() || hasEnded()) return;
         if (isOutdated(record, context.nowNanos())) arbiter.write(updated(record, context), context);
-        else if (record.isChallenged())
+        else if (record.isChallenged()) {
+            CoverageProbe.CHALLENGE_ANSWERED.hit();
             arbiter.write(record.withChallenge(false, context.random().nextLong()), context);
+        }
     }
 
     private boolean isOutdated(ArbiterRecord record, long nowNanos) {
@@ -84,6 +88,7 @@ final class TermLease {
     }
 
     private ArbiterRecord updated(ArbiterRecord record, RingContext context) {
+        Invariant.check(record.term() <= configuration.firstEpoch(), "a voter never overwrites the record of a later term");
         List<Address> voters = new ArrayList<>();
         for (Process voter : Configuration.alwaysNeedArbiter(configuration.entries())
                 ? List.<Process>of()

@@ -1,5 +1,7 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.RingMessage.Accept;
 import dev.grapevine.ring.RingMessage.Accepted;
@@ -45,6 +47,7 @@ final class Voter {
     }
 
     void onConfiguration(Configuration next, long nowNanos) {
+        Invariant.check(next.epoch() > configuration.epoch(), "a voter forgets its promises only for a later epoch");
         if (next.votersEpoch() != configuration.votersEpoch()) votersChangedNanos = nowNanos;
         leaseTimes.clear();
         for (Entry entry : next.entries()) leaseTimes.put(entry.id(), entry.leaseTime());
@@ -52,6 +55,7 @@ final class Voter {
         for (Entry entry : next.entries()) granted.put(entry.id(), grantedNanos.getOrDefault(entry.id(), nowNanos));
         grantedNanos = granted;
         configuration = next;
+        Invariant.check(grantedNanos.size() == leaseTimes.size(), "a voter knows the lease time of each entry");
         promisedBallot = 0;
         acceptedBallot = 0;
         accepted = Proposal.NONE;
@@ -64,6 +68,8 @@ final class Voter {
         boolean votersMayChange =
                 acceptedBallot > 0 && accepted.next().changes().votersEpoch() != configuration.votersEpoch();
         if (votersMayChange || evicting.contains(process) || !hasEntry(process)) return false;
+        assert !accepted.evicted().contains(process) : "a voter grants nothing to a process whose eviction it has accepted";
+        Invariant.check(acceptedBallot == 0 || isUndecided, "a voter knows that what it has accepted may be chosen");
         grantedNanos.put(process, nowNanos);
         return true;
     }
@@ -84,6 +90,11 @@ final class Voter {
         return Math.max(lastGrantNanos, votersChangedNanos) + leaseTime(process).promiseNanos();
     }
 
+    private boolean mayHoldLease(long process, long nowNanos) {
+        Long nanos = grantedNanos.get(process);
+        return nanos != null && (nowNanos < expiryNanos(process, nanos) || !evicting.contains(process));
+    }
+
     private LeaseTime leaseTime(long process) {
         return Objects.requireNonNull(leaseTimes.get(process));
     }
@@ -102,6 +113,7 @@ final class Voter {
             if (prepare.ballot() < promisedBallot) return new Rejected(configuration.epoch(), promisedBallot);
             promisedBallot = prepare.ballot();
         }
+        Invariant.check(acceptedBallot <= promisedBallot, "a voter has promised the ballot that it has accepted");
         List<Long> expired = new ArrayList<>();
         List<Long> overdue = new ArrayList<>();
         grantedNanos.forEach((process, nanos) -> {
@@ -125,7 +137,12 @@ final class Voter {
             evicting.add(process);
             leasesHaveEnded &= nowNanos >= expiryNanos(process, nanos);
         }
-        if (!leasesHaveEnded) return null;
+        if (!leasesHaveEnded) {
+            CoverageProbe.EVICTION_AWAITS_LEASE.hit();
+            return null;
+        }
+        Invariant.check(promisedBallot >= acceptedBallot, "the ballots that a voter accepts never decrease");
+        assert accept.proposal().evicted().stream().noneMatch(process -> mayHoldLease(process, nowNanos)) : "a voter accepts an eviction only after the lease has ended, and renews it no more";
         acceptedBallot = promisedBallot;
         accepted = accept.proposal();
         return new Accepted(configuration.epoch(), acceptedBallot, id);

@@ -1,12 +1,14 @@
 package dev.grapevine.rpc;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.internal.DeadlineHeap.Alarm;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.rpc.RpcMessage.Body;
@@ -167,6 +169,7 @@ final class RpcChannel {
         } else if (!isReliable && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
             fallbackNanos =
                     fallbackNanos == 0 ? MIN_FALLBACK_NANOS : Backoff.delay(fallbackNanos, 1, MAX_FALLBACK_NANOS);
+            CoverageProbe.RPC_RETRANSMITTED.hit();
             fallbackUntilNanos = now + fallbackNanos;
             retransmitReliably();
         }
@@ -182,6 +185,7 @@ final class RpcChannel {
                 retransmitReliably();
                 continue;
             }
+            Invariant.check(unacked.isEmpty() || unacked.getLast().sequence + 1 == next.sequence, "frames are sent in order and without gaps");
             unacked.add(unsent.remove());
             next.sent = true;
             next.sentNanos = now;
@@ -189,6 +193,7 @@ final class RpcChannel {
             ackDueNanos = Long.MAX_VALUE;
             send(message, effects);
         }
+        Invariant.check(unacked.isEmpty() ? inFlightBytes == 0 : inFlightBytes >= 0, "the bytes in flight are those of the unacked frames");
         if (now >= ackDueNanos) sendAck(effects);
         long due = ackDueNanos;
         if (!unsent.isEmpty() && backoffUntilNanos > now) due = Math.min(due, backoffUntilNanos);
@@ -276,11 +281,13 @@ final class RpcChannel {
      * retransmitted after the gap.
      */
     void receive(RpcMessage message, @Nullable PeerIdentity identity, long nowNanos) {
+        Invariant.check(inSequence == null, "a frame is delivered before the next one is received");
         isPeerReliable = message.isReliable();
         ackDueNanos = Math.min(ackDueNanos, nowNanos + ACK_DELAY_NANOS);
         if (message.sequence() <= lastAccepted || early.containsKey(message.sequence())) return;
         if (message.sequence() == lastAccepted + 1) inSequence = new Received(message, identity);
         else if (earlyBytes + message.sizeBytes() <= MAX_EARLY_BYTES) {
+            CoverageProbe.RPC_REORDERED.hit();
             early.put(message.sequence(), new Received(message, identity));
             earlyBytes += message.sizeBytes();
         }
@@ -296,6 +303,8 @@ final class RpcChannel {
             if (next == null) return null;
             earlyBytes -= next.message.sizeBytes();
         }
+        Invariant.check(next.message.sequence() == lastAccepted + 1, "frames are delivered once and in order");
+        Invariant.check(earlyBytes >= 0 && earlyBytes <= MAX_EARLY_BYTES, "the frames beyond a gap are bounded");
         lastAccepted++;
         return next;
     }

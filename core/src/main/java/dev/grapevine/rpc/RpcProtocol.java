@@ -3,11 +3,13 @@ package dev.grapevine.rpc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.DeadlineHeap;
 import dev.grapevine.internal.DeadlineHeap.Alarm;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -305,7 +307,9 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private void remove(
             RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         failAll(channel, status, context, effects);
+        if (status == RpcStatus.RESTARTED) CoverageProbe.RPC_PEER_RESTARTED.hit();
         channel.close();
+        Invariant.check(queuedBytes.heldBy(channel.peer) == 0, "a closed channel holds no memory");
         channels.remove(channel.peer);
     }
 

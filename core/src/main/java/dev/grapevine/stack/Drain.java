@@ -2,9 +2,11 @@ package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.Drainable;
@@ -176,6 +178,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
             for (SequenceRange range :
                     protocol.rangesToDrain(id -> adoptedUntilNanos.containsKey(new Source(number, id)))) {
                 Long until = adoptedUntilNanos.get(new Source(number, range.source()));
+                if (until != null) CoverageProbe.ADOPTED_DATA_DRAINED.hit();
                 int millis = until == null ? DrainMessage.MAX_ADOPT_MILLIS : (int) ((until - now) / 1_000_000);
                 items.add(new Item(number, range, millis));
             }
@@ -262,6 +265,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
     }
 
     private void finish(List<Item> items, ProtocolContext context, List<Effect<DrainMessage>> effects) {
+        Invariant.check(deadlineNanos != NEVER, "a drain ends once");
         List<String> unconfirmed = new ArrayList<>();
         for (Item item : items) {
             SequenceRange range = item.range();
@@ -281,6 +285,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
                 if (!isLeaving && !member.name().equals(context.self().name())) missing.add(member.name());
             }
         }
+        if (!unconfirmed.isEmpty()) CoverageProbe.DRAIN_UNCONFIRMED.hit();
         missing.sort(null);
         boolean isLast = context.liveMembers() - 1 <= count(Kind.LEAVING);
         effects.add(new Effect.Complete<>(

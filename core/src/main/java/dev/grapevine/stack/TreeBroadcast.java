@@ -1,6 +1,7 @@
 package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Broadcast;
@@ -194,6 +195,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
 
     private void retry(GatewayAcks.Pending lost, ProtocolContext context) {
         if (lost.attempt() == MAX_ATTEMPTS) return;
+        CoverageProbe.GATEWAY_REPLACED.hit();
         gatewayTimeouts++;
         Member silent = lost.gateway();
         List<Member> others = context.livePeersInArc(0, Subtree.WHOLE.length()).stream()

@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import java.util.Arrays;
@@ -71,6 +72,7 @@ final class CollectedDeletes {
         timestamps[at] = Math.clamp(timestamp, timestamps[at], Long.MAX_VALUE - 1); // leaves room for a later write
         newest = Math.max(newest, timestamp);
         if (Limit.REMEMBERED_DELETES.crossedIf(size > capacity)) evict();
+        Invariant.check(size <= capacity, "the remembered deletes are bounded");
     }
 
     private void evict() {

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.state.CounterState.Compaction;
@@ -131,6 +132,7 @@ final class CounterCompactor {
             CounterRun base = step.base();
             // An interrupted reconciliation may have brought the ledger without the deletes that preceded it.
             if (base != null && !store.hasSeen(store.entryOf(base.key()).context())) continue;
+            if (base != null) CoverageProbe.COUNTER_FOLDED.hit();
             for (StateKey key : step.deleted()) store.remove(origin, key, null);
             if (base != null) base.write(store, origin, CounterRun.valueOf(step.ledger()));
             context.onLocalWrite(origin);

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
@@ -75,6 +77,7 @@ final class CounterLedger {
      * @param keptFolds how many keep their lines, so that later totals of their runs still count
      */
     void beginFold(List<CounterRun> withEntries, int keptFolds) {
+        long watermarkBefore = watermark;
         long end = Long.MAX_VALUE;
         for (Line line : lines.values()) if (folds - line.fold < keptFolds) end = Math.min(end, line.timestamp);
         for (CounterRun run : withEntries) {
@@ -87,6 +90,8 @@ final class CounterLedger {
             watermark = Math.max(watermark, line.timestamp);
         }
         lines.values().removeIf(line -> line.timestamp <= watermark);
+        Invariant.check(watermark == watermarkBefore || watermark < end, "the watermark stays below every run that has an entry");
+        if (watermark > watermarkBefore) CoverageProbe.COUNTER_WATERMARK_RAISED.hit();
         folds = Math.min(MAX_FOLDS, folds + 1);
     }
 
@@ -102,6 +107,7 @@ final class CounterLedger {
     }
 
     void write(Fields out) {
+        assert lines.values().stream().allMatch(line -> line.timestamp >= watermark && line.fold <= folds) : "a ledger has lines only for past folds and above its watermark";
         out.varint(watermark);
         sum.write(out);
         out.varint(folds);

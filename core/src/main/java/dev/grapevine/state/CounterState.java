@@ -1,7 +1,9 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -63,6 +65,7 @@ public final class CounterState {
             else (isAbove ? open : late).add(run);
         }
         for (CounterRun run : folded) ledger.add(run.id(), run.timestamp(), run.totals());
+        Invariant.check(open.size() + folded.size() + late.size() + revived.size() == runs.size(), "each run of a counter counts in one way");
     }
 
     static int runsPerFold(Limits limits) {
@@ -157,6 +160,9 @@ public final class CounterState {
             if (run.equals(base) || ledger.countAfter(run.timestamp()) >= Math.max(2, maxRuns / 2)) ended.add(run);
         for (CounterRun run : ended) next.add(run.id(), run.timestamp(), run.totals());
         for (CounterRun run : late) next.add(run.id(), nextTimestamp(), run.totals());
+        Invariant.check(next.watermark() >= ledger.watermark(), "a counter's watermark never falls");
+        assert !deletedKeys.contains(base.key()) : "a compaction keeps the entry that holds the ledger";
+        if (!late.isEmpty()) CoverageProbe.LATE_COUNTER_RUN.hit();
         return new Compaction(deletedKeys, base, next);
     }
 

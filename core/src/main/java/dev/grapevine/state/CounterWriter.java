@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateCommand.Increment;
 import java.util.LinkedHashMap;
@@ -38,6 +39,7 @@ final class CounterWriter {
     /** Ends the open runs, because this node is or was cut off. The others may fold or delete those, but cannot touch the next ones. */
     private void endRuns() {
         long version = store.visibleVersion(context.sharedOrigin);
+        if (version > 0) CoverageProbe.COUNTER_RUNS_ENDED.hit();
         if (version > 0) ended = VersionVector.of(context.sharedOrigin, version);
     }
 
@@ -85,6 +87,7 @@ final class CounterWriter {
     }
 
     private LocalWrite append(CounterRun run, Increment increment) {
+        assert isOwn(run) : "a process adds only to its own open run";
         cached.put(run.key().namespace(), run.key());
         if (Limit.CACHED_COUNTERS.crossedIf(cached.size() > maxCached)) cached.pollFirstEntry();
         return new LocalWrite(

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
@@ -125,6 +126,7 @@ final class DeltaPuller {
     }
 
     private void pull(Address peer, Source source) {
+        assert pulled.keySet().containsAll(source.origins.keySet()) : "an origin that is pulled is marked, so that it has one source";
         source.origins.forEach((origin, wanted) -> wanted.askedVersion = context.versionOf(origin));
         lastPullId = lastPullId % Pull.MAX_ID + 1;
         source.pullId = lastPullId;
@@ -223,6 +225,7 @@ final class DeltaPuller {
             } else if (context.nowNanos < source.deadlineNanos) {
                 scheduleCheck(peer, source);
             } else {
+                CoverageProbe.PULL_TIMED_OUT.hit();
                 stop(peer);
                 rounds.extend(false);
             }

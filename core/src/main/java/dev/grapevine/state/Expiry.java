@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,6 +96,7 @@ final class Expiry {
         // slower clock that this was an expiry.
         boolean leavesDelete = (Namespaces.isLww(key) || !key.isShared()) && purged.contains(entry.latest());
         Origin origin = context.originFor(key);
+        if (!context.isLocalOrigin(purged.getFirst().origin().hash())) CoverageProbe.EXPIRED_VALUE_PURGED_FOR_WRITER.hit();
         store.purge(origin, key, purged, leavesDelete ? entry.latest() : null);
         context.onLocalWrite(origin);
     }

@@ -1,8 +1,10 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Entries;
 import dev.grapevine.state.StateMessage.Fetch;
@@ -157,6 +159,7 @@ final class FullReconciliation {
     }
 
     private void endSession(boolean failed) {
+        Invariant.check(initiatorSession != null, "a session ends once");
         initiatorSession = null;
         failures = failed ? failures + 1 : 0;
         long periods = Backoff.delay(1, failures, MAX_BACKOFF_INTERVALS);
@@ -248,6 +251,7 @@ final class FullReconciliation {
         VersionVector peerCompleted = finished.completed().join(store.logs.retiredIn(finished.retired()));
         session.localOnly.addAll(keys(finished.missingIds()));
         List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, peerCompleted);
+        if (!arrivedMeanwhile.isEmpty()) CoverageProbe.RECONCILIATION_EXTENDED.hit();
         if (!arrivedMeanwhile.isEmpty()) request(session, false, new long[0], arrivedMeanwhile);
         else finishSession(session, peerCompleted, finished);
     }
@@ -274,6 +278,9 @@ final class FullReconciliation {
             endSession(true);
             return;
         }
+        Invariant.check(!isMerging, "a peer's progress is adopted after its entries");
+        Invariant.check(session.receivedCount == finished.sentCount(), "a peer's progress is adopted only with all entries that it sent");
+        CoverageProbe.RECONCILIATION_FINISHED.hit();
         limit.onReconciled();
         boolean hadGap = mayHaveGap();
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
@@ -464,6 +471,7 @@ final class FullReconciliation {
             session.deadlineNanos = fetchDeadlineNanos();
             outbox.sendBulk(session.peer, new PullEntries(session.exchange, 0), true);
         } else {
+            CoverageProbe.RECONCILIATION_TIMED_OUT.hit();
             endSession(session.receivedCount == 0); // if entries arrived, less will differ next time
         }
     }

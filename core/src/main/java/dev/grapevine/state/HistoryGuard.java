@@ -1,7 +1,9 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.state.RetiredOrigins.Position;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +74,7 @@ final class HistoryGuard {
             if (!context.members.livePeers().contains(from)) return false;
             OriginLog ownLog = logs.get(context.sharedOrigin);
             if (ownLog != null && mayBeForgotten(ownLog, peer)) {
+                CoverageProbe.OWN_WRITES_SET_ASIDE.hit();
                 awaitsGeneration = peer; // or this process would use its versions again
                 newGeneration.run();
                 return false;
@@ -114,6 +117,7 @@ final class HistoryGuard {
         reconciliation.abort();
         int keys = context.store.forget(log -> mayBeForgotten(log, peer));
         logs.retired = RetiredOrigins.emptyAt(peer);
+        if (keys > 0) CoverageProbe.STATE_SET_ASIDE.hit();
         if (keys > 0) context.publish(new StateEvent.SetAside(keys, missed, context.nowNanos));
     }
 
@@ -135,6 +139,7 @@ final class HistoryGuard {
         else if (steps == 0) return;
         long horizon = Math.min(from + steps, logs.position().count() - window);
         Limit.RETIRED_ORIGINS.crossedIf(horizon > Math.max(0, from));
+        Invariant.check(horizon <= logs.position().count() - window, "the horizon stays a window behind");
         logs.retired = logs.retired.withHorizon(horizon, 0, context.limits);
         steppedHorizon = logs.position().horizon();
         steppedNanos = context.nowNanos;

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -104,6 +105,7 @@ final class LwwTombstones {
         }
         for (StateKey key : expired) {
             Origin origin = context.originFor(key);
+            CoverageProbe.LWW_DELETE_EXPIRED.hit();
             context.store.remove(origin, key, null);
             context.onLocalWrite(origin);
         }

@@ -1,6 +1,8 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Hash;
 import java.util.Collections;
 import java.util.NavigableMap;
@@ -86,11 +88,13 @@ final class OriginLog {
     /** Advances {@code maxVersion} to {@code to}. The log has no gaps once it reaches {@code required}. */
     void advance(long to, long required) {
         if (to <= maxVersion) return;
+        Invariant.check(complete <= maxVersion, "a log is complete only as far as it was read");
         for (VersionIndex.Cursor slot = slots.after(maxVersion); slot.next() && slot.version() <= to; )
             outOfOrderHash ^= Hash.mix(slot.version());
         maxVersion = to;
         requiredVersion = Math.max(requiredVersion, required);
         if (maxVersion >= requiredVersion) complete = maxVersion;
+        if (mayHaveGap()) CoverageProbe.LOG_HAS_GAP.hit();
     }
 
     /**
@@ -100,6 +104,7 @@ final class OriginLog {
         if (from <= maxVersion) advance(to, required);
         else if (required <= to && !Limit.BUFFERED_RANGES.crossedIf(bufferedRanges.size() >= maxBufferedRanges)) {
             if (bufferedRanges.isEmpty()) bufferedRanges = new TreeMap<>();
+            CoverageProbe.UPDATES_OUT_OF_ORDER.hit();
             bufferedRanges.merge(from, to, Math::max);
         }
         while (!bufferedRanges.isEmpty() && bufferedRanges.firstKey() <= maxVersion)
@@ -110,6 +115,7 @@ final class OriginLog {
     void markComplete(long version) {
         advance(version, 0);
         complete = Math.max(complete, version);
+        Invariant.check(complete <= maxVersion, "a log is complete only as far as it was read");
     }
 
     /** Moves a key's slot from version {@code old} to {@code version}; 0 stands for none. */

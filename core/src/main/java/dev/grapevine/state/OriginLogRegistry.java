@@ -1,8 +1,10 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Interner;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
@@ -87,6 +89,7 @@ final class OriginLogRegistry {
         OriginLog log = current(origin);
         if (log != null) return log;
         log = get(origin); // reactivates an archived log
+        if (log != null) CoverageProbe.ARCHIVED_ORIGIN_REACTIVATED.hit();
         if (log == null) log = new OriginLog(interner.intern(origin), maxBufferedRanges);
         logs.add(tableHash(origin.hash()), log);
         created++;
@@ -187,8 +190,10 @@ final class OriginLogRegistry {
             if (!log.isRetired()) retiredSinceNanos.remove(log.origin);
             if (!log.isRetired() || retiredSinceNanos.merge(log.origin, nowNanos, Math::min) > nowNanos - delayNanos)
                 continue;
-            if (retired.lastVersion(log.origin.hash()) >= log.complete) drop(log.origin);
-            else newlyRetired.add(log.origin);
+            if (retired.lastVersion(log.origin.hash()) >= log.complete) {
+                CoverageProbe.ORIGIN_ARCHIVED.hit();
+                drop(log.origin);
+            } else newlyRetired.add(log.origin);
         }
     }
 
@@ -284,6 +289,7 @@ final class OriginLogRegistry {
         if (digest == log.lastDigest) return;
         if (bucketHashes.length == 0) bucketHashes = new int[MAX_BUCKETS];
         activeCount += (digest == 0 ? 0 : 1) - (log.lastDigest == 0 ? 0 : 1);
+        Invariant.check(activeCount >= 0, "each active log is counted once");
         hash ^= log.lastDigest ^ digest;
         bucketHashes[bucket(log, MAX_BUCKETS)] ^= fold(log.lastDigest ^ digest);
         log.lastDigest = digest;

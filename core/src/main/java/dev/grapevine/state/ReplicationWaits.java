@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.TimedOut;
 import java.util.ArrayList;
@@ -154,6 +155,7 @@ final class ReplicationWaits {
         }
         queues.forEach((goal, queue) -> updateWatches(goal, queue, mayAsk));
         queues.values().removeIf(queue -> queue.waits.isEmpty());
+        Invariant.check(queues.isEmpty() == (timeouts.size() == 0), "every wait for replication has a timeout");
     }
 
     private void completeSatisfied(Goal goal, WaitQueue queue) {

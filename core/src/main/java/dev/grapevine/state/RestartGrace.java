@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.membership.Member;
 import java.util.Iterator;
 import java.util.Map;
@@ -40,6 +41,7 @@ final class RestartGrace {
             }
             iterator.remove();
             int hidden = context.store.visible.expire(origin.node());
+            if (hidden > 0) CoverageProbe.NODE_STATE_EXPIRED.hit();
             context.publish(new StateEvent.NodeStateExpired(origin.node(), origin.runId(), hidden));
         }
         if (next != Long.MAX_VALUE) context.timers.set(ReplicaContext.Timer.EXPIRE, next);

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.BitSet;
@@ -46,6 +47,7 @@ final class StabilityTracker {
         long delayNanos = rank == 0 ? 0 : collectNanos * (2 + Math.min(rank, 16));
         if (context.nowNanos - garbageSinceNanos < delayNanos || watches.isRunning(watch) || collector.isSweeping())
             return;
+        if (rank > 0) CoverageProbe.COLLECTION_TAKEN_OVER.hit();
         // The watch must fit a datagram.
         VersionVector target = collector.requiredVersions(context.limits.get(Limit.ORIGINS_PER_COLLECTION));
         if (target.size() > 0) watch = watches.start(target, 0, new BitSet(), this::onAcks);

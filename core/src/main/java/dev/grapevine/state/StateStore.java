@@ -1,7 +1,9 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.state.reconcile.IdMap;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -248,6 +250,7 @@ public final class StateStore {
         OriginLog log = logs.of(localOrigin);
         long before = log.maxVersion;
         log.markComplete(before + nodeState.size());
+        CoverageProbe.NODE_STATE_RESTORED.hit();
         log.requiredVersion = log.maxVersion;
         nodeState.sort(Map.Entry.comparingByKey());
         List<KeyedEntry> numbered = new ArrayList<>(nodeState.size());
@@ -294,6 +297,7 @@ public final class StateStore {
             if (entryOf(key).isAbsent()) continue;
             long version = nextVersion(localOrigin);
             write(localOrigin, key, entry -> entry.with(localOrigin, version));
+            CoverageProbe.DELETE_REPEATED.hit();
             any = true;
         }
         deletesToRepeat.clear();
@@ -318,6 +322,7 @@ public final class StateStore {
         OriginLog log = logs.get(oldOrigin);
         if (log == null) return;
         for (StateKey key : keysAfter(log, 0, Integer.MAX_VALUE)) {
+            CoverageProbe.WRITES_RENUMBERED.hit();
             long first = nextVersion(localOrigin);
             write(localOrigin, key, entry -> entry.renumbered(oldOrigin, localOrigin, first));
         }
@@ -333,8 +338,8 @@ public final class StateStore {
         Entry after = change.apply(before);
         replace(key, before, after);
         OriginLog log = logs.of(localOrigin);
-
         long version = after.context().get(localOrigin);
+        Invariant.check(version > log.maxVersion, "a process never uses a version twice");
         log.advance(version, 0);
         logs.onLogChanged(log);
         return version;
@@ -349,7 +354,7 @@ public final class StateStore {
      */
     void apply(Segment segment, Set<StateKey> keysInMessage) {
         OriginLog log = logs.of(segment.origin());
-        if (segment.collected() > log.complete) return;
+        if (segment.collected() > log.complete) return; // only a full reconciliation can fill that gap
         long to = segment.to();
         long requiredVersion = segment.requiredVersion();
         for (Segment.Item item : segment.items()) {
@@ -391,6 +396,7 @@ public final class StateStore {
                         || SiblingLimit.mayHaveLostAWinner(remote, before, after)
                 : siblingLimit.hasRoomAgain(key, after) && !after.context().equals(remote.context());
         boolean wasDeleted = losesToCollectedDelete(key, after);
+        if (wasDeleted) CoverageProbe.WRITE_LOST_TO_COLLECTED_DELETE.hit();
         if (dependsOnOrder || wasDeleted) deletesToRepeat.add(key);
         replace(key, before, wasDeleted ? new Entry(after.context(), List.of()) : after);
     }
@@ -404,6 +410,8 @@ public final class StateStore {
     /** Replaces a key's entry. */
     void replace(StateKey key, Entry before, Entry merged) {
         Entry after = siblingLimit.apply(key, merged);
+        assert before.context().isCoveredBy(after.context()::covers) : "a key's version vector only grows, except by collection";
+        assert after.siblings().stream().allMatch(sibling -> sibling.isCoveredBy(after.context())) : "an entry's version vector covers its values";
         siblingLimit.hasRoomAgain(key, after); // a local write carries the drop to the others
         visible.markCurrent(key);
         long rowId = visible.table.reserve(key);
@@ -443,6 +451,8 @@ public final class StateStore {
 
     /** Prunes a key's version vector to that of {@code after}, or drops the entry for {@link Entry#ABSENT}. */
     void collect(StateKey key, Entry before, Entry after) {
+        assert after.context().isCoveredBy(before.context()::covers) : "collection adds no version";
+        assert before.siblings().containsAll(after.siblings()) : "collection adds no value";
         long rowId = visible.table.reserve(key);
         VersionVector vector = before.context();
         for (int i = 0; i < vector.size(); i++) {
@@ -509,6 +519,7 @@ public final class StateStore {
         Entry before = entryOf(key);
         Entry after = before.withoutOverwritten(remote, remoteCompleted).merge(remote, this::isCompleted);
         if (remote.isAbsent() && after.isTombstone() && after.context().isCoveredBy(remoteCompleted::covers)) {
+            if (!before.isTombstone()) CoverageProbe.MISSED_DELETE_RECONCILED.hit();
             if (!before.isAbsent()) collect(key, before, Entry.ABSENT);
             return;
         }

@@ -1,7 +1,9 @@
 package dev.grapevine.state;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -52,6 +54,7 @@ final class TombstoneCollector {
         if (wasTombstone != null) hasOldestShrunk |= oldest.remove(key);
         if (Boolean.TRUE.equals(wasTombstone)) tombstones--;
         if (isCandidate && entry.isTombstone()) tombstones++;
+        Invariant.check(tombstones >= 0 && tombstones <= candidates.size(), "every tombstone is a candidate for collection");
         VersionVector vector = entry.context();
         if (vector.size() > MAX_ENDED_ORIGINS
                 && vector.filter(store.logs::hasEnded).size() > MAX_ENDED_ORIGINS
@@ -126,6 +129,7 @@ final class TombstoneCollector {
      * written constantly or members churn. A node that has not seen them needs a full reconciliation.
      */
     int pruneLongVectors(Predicate<Origin> hasEnded) {
+        if (!overlong.isEmpty()) CoverageProbe.LONG_VECTOR_PRUNED.hit();
         return collectMatching(
                 List.copyOf(overlong), vector -> vector.filter(hasEnded).size() > MAX_ENDED_ORIGINS);
     }
@@ -138,7 +142,10 @@ final class TombstoneCollector {
                 continue;
 
             collected++;
-            store.collect(key, before, before.withoutHistory());
+            if (before.isTombstone()) CoverageProbe.TOMBSTONE_COLLECTED.hit();
+            Entry after = before.withoutHistory();
+            Invariant.check(after.hasSiblingsOf(before), "collection changes no value");
+            store.collect(key, before, after);
         }
         return collected;
     }

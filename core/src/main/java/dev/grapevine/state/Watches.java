@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
@@ -246,6 +247,7 @@ final class Watches {
         forwarded.clear(); // their owners retry
         own.values().removeIf(watch -> watch.agreement != 0);
         for (Watch watch : own.values()) {
+            CoverageProbe.WATCH_ACROSS_VIEWS.hit();
             watch.acks = context.view.remap(before, watch.acks);
             watch.retries = 0;
             timers.set(watch.id, Math.min(timers.deadlineNanos(watch.id), context.nowNanos + intervalNanos / 4));

@@ -1,5 +1,6 @@
 package dev.grapevine.swim;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
@@ -66,6 +67,7 @@ final class FlapDamper {
         prune(refutations, SuspicionTracker.FLAKY_WINDOW_INTERVALS);
         boolean flapping = failures.size() >= MAX_FAILURES || refutations.size() >= MAX_REFUTATIONS;
         if (!flapping || context.nowNanos - health.degradedNanos() >= holdDownNanos()) return false;
+        CoverageProbe.QUARANTINE_BEGUN.hit();
         quarantined = true;
         quarantinedNanos = context.nowNanos;
         claimedIncarnation = incarnation;
@@ -84,6 +86,7 @@ final class FlapDamper {
         boolean recovered = context.nowNanos >= health.degradedNanos() + holdDownNanos() && !awaitsAcks;
         boolean timedOut = context.nowNanos >= quarantinedNanos + MAX_HOLD_DOWNS * holdDownNanos();
         if (!recovered && !sawPartition() && !timedOut) return false;
+        CoverageProbe.QUARANTINE_ENDED.hit();
         quarantined = false;
         if (!sawPartition()) relapses++;
         return true;

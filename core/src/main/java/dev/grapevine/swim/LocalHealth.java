@@ -1,6 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.membership.MembershipEvent;
 import org.jspecify.annotations.Nullable;
@@ -263,6 +264,7 @@ final class LocalHealth {
         // A small cluster may lose a third in one crash.
         if (selfPreserving || !context.limits.isReached(Limit.SELF_PRESERVATION_SUSPECTS, recentSuspicions)) return;
         if (fraction <= context.settings.selfPreservationThreshold()) return;
+        CoverageProbe.SELF_PRESERVATION_BEGUN.hit();
         selfPreserving = true;
         selfPreservingSinceNanos = context.nowNanos;
         context.publish(new MembershipEvent.SelfPreservationStarted(recentSuspicions, live, fraction));

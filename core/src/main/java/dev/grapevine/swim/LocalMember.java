@@ -1,6 +1,8 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -62,6 +64,8 @@ final class LocalMember {
     /** Updates this node's own record and gossips the change. */
     void announce(Member self) {
         Member before = context.self.member;
+        Invariant.check(self.name().equals(before.name()), "a process keeps its name");
+        Invariant.check(self.generation() >= before.generation(), "a member's own generation never decreases");
         memberUpdates.replace(context.self, self);
         context.disseminate(new Update.Alive(self, 0));
         if (before.generation() != self.generation() || !before.address().equals(self.address()))
@@ -150,6 +154,7 @@ final class LocalMember {
         if (context.nowNanos - resumedNanos < PAUSE_WINDOW_INTERVALS * intervalNanos
                 || context.flapDamper.isQuarantined()) return;
         Member self = context.self.member;
+        CoverageProbe.LONG_PAUSE_NOTICED.hit();
         resumedNanos = context.nowNanos;
         pausedIncarnation = self.incarnation();
         if (!context.needsAgreement())
@@ -206,6 +211,7 @@ final class LocalMember {
         } else if (generation > self.generation()) {
             // A suspicion without a full record proves no other process. After a leave, the name is free for this node.
             if (claim == null && status != Status.LEFT) return;
+            CoverageProbe.GENERATION_OVERTAKEN.hit();
             supersede(generation); // other nodes have accepted the claim
             if (other != null && other.isLive()) challenge(other, from);
         } else if (claim != null && context.table.size() == 1 && isOfEarlierProcess(claim)) {
@@ -223,6 +229,9 @@ final class LocalMember {
                 if (!partitioned && context.flapDamper.suppressesRefutation(incarnation, status)) return;
                 if (status == Status.SUSPECT || status == Status.FAILED && !partitioned) context.health.increment(1);
             }
+            if (status == Status.SUSPECT) CoverageProbe.SUSPICION_REFUTED.hit();
+            if (status == Status.FAILED) CoverageProbe.FAILURE_REFUTED.hit();
+            if (status == Status.LEFT) CoverageProbe.REMOVAL_REFUTED.hit();
             announce(MemberOrder.supersede(context.self.member, incarnation));
             // Send the refutation straight to the sender, ahead of gossip.
             context.send(from, new Update.Alive(context.self.member, 0));
@@ -336,6 +345,7 @@ final class LocalMember {
 
     private void yieldName(Member winner, ReturnAddress from) {
         Member self = context.self.member;
+        CoverageProbe.NAME_YIELDED.hit();
         conflicting = winner;
         conflictingSeenNanos = context.nowNanos;
         context.publish(new MembershipEvent.NameConflict(winner, context.self.member, true, from.address()));

@@ -1,8 +1,10 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.internal.DeadlineHeap.Alarm;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -139,6 +141,7 @@ final class MemberUpdates {
         Member left = tombstone(claim.name());
         if (left == null || MemberOrder.isOlderThan(left, claim.generation(), claim.incarnation(), claim.status()))
             return false;
+        CoverageProbe.REAPED_MEMBER_REFUSED.hit();
         if (!from.isStream()) context.send(from, new Message.MemberRecord(left));
         return true;
     }
@@ -215,6 +218,7 @@ final class MemberUpdates {
 
     /** Replaces a row and cancels the timers of its old state. */
     void replace(MemberState state, Member member) {
+        Invariant.check(member.name().equals(state.member.name()), "a row keeps its name");
         if (state.suspicion != null && member.status() != Status.SUSPECT) {
             state.suspicion = null;
             cancelTimeout(state);
@@ -300,6 +304,7 @@ final class MemberUpdates {
 
     /** Schedules reconnect probes and reaping for a member that has just failed. */
     void onFailed(MemberState state) {
+        Invariant.check(state.member.status() == Status.FAILED, "only a failed member is scheduled for reaping");
         scheduleReconnect(state);
         setTimeout(state, context.nowNanos + context.settings.reapFailedAfterNanos());
         while (context.limits.isExceeded(Limit.FAILED_MEMBERS, context.table.failed())) {
@@ -346,6 +351,10 @@ final class MemberUpdates {
 
     /** Makes every node list a failed member as left; see {@link Update.Left}. */
     void remove(MemberState state, String by, Cause cause) {
+        Invariant.check(state != context.self, "a member never removes itself");
+        if (cause == Cause.REAPED) CoverageProbe.FAILED_MEMBER_REAPED.hit();
+        if (cause == Cause.UNLISTED) CoverageProbe.FAILED_MEMBER_UNLISTED.hit();
+        if (cause == Cause.REPLACED) CoverageProbe.FAILED_MEMBER_REPLACED.hit();
         Member member = state.member;
         long incarnation = Math.min(Member.MAX_INCARNATION, member.incarnation() + 1);
         Update.Left left = new Update.Left(member.name(), member.generation(), incarnation, by, 0, cause);
@@ -365,6 +374,7 @@ final class MemberUpdates {
     }
 
     private void drop(MemberState state, String reason) {
+        Invariant.check(state != context.self, "a member stays in its own table");
         Member before = state.member;
         Member member = before.isLive()
                 ? before.withStatus(Status.LEFT, before.incarnation())

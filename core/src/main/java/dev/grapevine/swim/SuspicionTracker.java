@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Limit;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -365,6 +366,7 @@ final class SuspicionTracker {
     }
 
     private void fail(MemberState state, long incarnation, Evidence evidence) {
+        Invariant.check(state != context.self, "a member never declares itself failed");
         Member before = state.member;
         memberUpdates.replace(state, before.withStatus(Status.FAILED, incarnation));
         state.provenance = context.provenance(state.provenance.from(), evidence.hops());

@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.topic.TopicContext.Timer;
@@ -94,6 +95,7 @@ record Backfill(TopicContext context) {
     /** Returns false if nobody is left to ask. */
     private boolean askNext(PublisherLog log, Request request, long queuedBytes) {
         if (!request.hasStarted) {
+            CoverageProbe.BATCH_BACKFILLED.hit();
             request.hasStarted = true;
             for (Address address : sources(log, request.batch)) request.sources.add(new Source(address, 0));
         } else if (request.dueNanos != 0) {

@@ -1,7 +1,9 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.topic.TopicContext.BatchId;
@@ -98,6 +100,7 @@ final class BroadcastTree {
                 || log.isReliable()
                         && log.contiguousUpTo() > 0
                         && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) return null;
+        if (requested) CoverageProbe.BATCH_REPAIRED.hit();
         if (requested) gapRepair.onResponse(log, number, from);
         if (requested && precedesStart(log, number, publishedNanos)) {
             // A member that asks for it learns this age, by which it tells a loss from a batch before its own time.
@@ -127,6 +130,7 @@ final class BroadcastTree {
         PublisherLog.Retained batch =
                 new PublisherLog.Retained(data, hops, from, !requested, publishedNanos, context.nowNanos);
         if (missing != null) for (Address announcer : missing.announcers) batch.addHolder(announcer);
+        Invariant.check(!log.local, "a publisher's own log takes no batch from a peer");
         store.retain(log, batch);
         forward(log, number, from);
         store.deliver(log, number);
@@ -301,6 +305,7 @@ final class BroadcastTree {
             }
         }
         if (best == null) return; // the next announcement will rebuild the link
+        CoverageProbe.PARENT_REPLACED.hit();
         setParent(log, best);
         context.send(best, new TopicMessage.Want(log.key, log.contiguousUpTo() + 1, log.highest + 64, true));
     }
@@ -371,6 +376,7 @@ final class BroadcastTree {
         if (link.child || !context.neighbors.contains(parent)) return;
         if (available.number() != log.highest || batch.hops - (link.hops + 1) < OPTIMIZE_HOPS) return;
         setParent(log, from);
+        CoverageProbe.TREE_SHORTENED.hit();
         context.send(from, new TopicMessage.Want(log.key, log.highest + 1, log.highest + 1, true));
     }
 

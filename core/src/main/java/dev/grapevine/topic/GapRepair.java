@@ -1,8 +1,10 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Backoff;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicContext.Timer;
@@ -170,6 +172,7 @@ final class GapRepair {
             context.timers.set(id, waitUntilNanos);
             return;
         }
+        Invariant.check(!entry.announcers.isEmpty(), "a missing batch has a peer to ask");
         Address next = choosePeer(id, entry, log == null ? null : log.parent);
         entry.announcers.remove(next);
         entry.announcers.add(next); // to the end of the queue
@@ -488,6 +491,8 @@ final class GapRepair {
             }
         }
         Limit.BATCHES_PER_REQUEST.crossedIf(wanted == batchesPerRequest);
+        Invariant.check(wanted <= batchesPerRequest, "a step of catching up is bounded");
+        if (wanted > 0) CoverageProbe.TOPIC_CAUGHT_UP.hit();
         recordCatchUp(remote.publisher(), from, end, remote.top());
     }
 

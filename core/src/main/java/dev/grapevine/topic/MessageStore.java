@@ -1,5 +1,7 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.topic.TopicContext.Task;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -59,6 +61,7 @@ final class MessageStore {
         if (!log.local) context.progress++;
         log.markSeen(batch.data);
         log.retained.put(batch.data.number(), batch);
+        assert log.hasSeen(batch.data.number()) : "a retained batch counts as seen, so that its copies are dropped";
         log.touchedNanos = context.nowNanos;
         if (batch.publishedNanos > log.newestNanos) {
             log.newestNanos = batch.publishedNanos;
@@ -84,6 +87,7 @@ final class MessageStore {
         PublisherLog.Retained evicted = log.retained.firstEntry().getValue();
         if (skipGap && number > log.contiguousUpTo() + 1 && number <= log.contiguousUpTo() + context.maxAhead)
             skipGapUpTo(log, evicted.data.start());
+        if (!expired) CoverageProbe.BATCH_EVICTED_EARLY.hit();
         if (log.incomplete.remove(number) != null) {
             evicted.isGivenUp = true;
             deliver(log, number);
@@ -104,6 +108,7 @@ final class MessageStore {
         if (next.evictedEarly == 0) return false;
         next.evictedEarly--;
         evictedEarly--;
+        Invariant.check(evictedEarly >= 0, "early evictions are counted once for the store and once for their log");
         return true;
     }
 
@@ -116,6 +121,7 @@ final class MessageStore {
         if (!log.isFifo()) {
             publish(log, number, batch);
         } else {
+            if (number > log.deliveredUpTo + 1) CoverageProbe.BATCH_HELD_BACK.hit();
             if (number > log.deliveredUpTo + 1) backfill.awaits(log, batch, context.subscribed);
             deliverInOrder(log);
         }
@@ -171,6 +177,7 @@ final class MessageStore {
     /** Reports the missing batches up to {@code last} as lost, and continues after them. */
     void reportLostUpTo(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends) {
         context.progress++;
+        CoverageProbe.BATCHES_LOST.hit();
         log.sequences.onLost(log.missingUpTo(last));
         continueAfter(log, last, ends);
     }

@@ -2,6 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Limit;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicMessage.Want;
@@ -171,6 +172,7 @@ final class PeerLink {
     void release(BatchId id) {
         InFlight batch = inFlight.remove(id);
         if (batch != null) bytesInFlight -= batch.bytes;
+        Invariant.check(inFlight.isEmpty() ? bytesInFlight == 0 : bytesInFlight >= 0, "the bytes in flight are those of the unacked batches");
     }
 
     /** Removes batches {@code first..last} from the window. Returns the newest of them. */

@@ -111,6 +111,12 @@ final class NodeLauncher {
                 .listeners(config.executor);
     }
 
+    private static String reportAdvice(@Nullable Recorder recorder) {
+        return recorder == null
+                ? "and, if it happens again, a recording: the setting \"record\" names a directory for one"
+                : "and the recording in " + recorder.folder();
+    }
+
     private NodeSettings settings(Binding binding, @Nullable AdvertisedAddresses lookup, @Nullable NodeStore store) {
         Address advertised = lookup == null ? fixedAddress(binding.address()) : lookup.initial();
         boolean isLocal = advertised.isLoopback() && (lookup == null || lookup.unresolvedName() == null);
@@ -167,7 +173,7 @@ final class NodeLauncher {
             if (logger != null) logger.started(binding.address(), settings);
             String unresolved = lookup == null ? null : lookup.unresolvedName();
             if (logger != null && unresolved != null) logger.info(HealthReasons.unresolved(unresolved));
-            driver = binding.run(hosted, driverSettings(), router);
+            driver = binding.run(hosted, driverSettings().reportAdvice(reportAdvice(recorder)), router);
             if (tls != null) tls.watch(driver);
             if (!config.get(SettingTable.DISABLE_INSPECTION)) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
             LocalNode node = new LocalNode(config, binding, machine, driver, router, listeners, store, recorder, tls);

@@ -128,15 +128,14 @@ public final class Recorder implements AutoCloseable {
         return new Machine() {
             @Override
             public void handle(Input input, long nowNanos, Effects effects) {
-                RuntimeException thrown = null;
                 encoder.input(input, nowNanos);
                 try {
                     machine.handle(input, nowNanos, effects);
-                } catch (RuntimeException e) {
-                    thrown = e;
+                } catch (RuntimeException | AssertionError e) {
+                    append(encoder.result(effects, machine.nextDeadlineNanos(), e), nowNanos);
+                    throw e;
                 }
-                append(encoder.result(effects, machine.nextDeadlineNanos(), thrown), nowNanos);
-                if (thrown != null) throw thrown;
+                append(encoder.result(effects, machine.nextDeadlineNanos(), null), nowNanos);
             }
 
             @Override

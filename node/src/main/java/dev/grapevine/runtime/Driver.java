@@ -206,6 +206,21 @@ public interface Driver extends AutoCloseable {
         thread.interrupt();
     }
 
+    /**
+     * Stops the machine, because an assertion about its state, or that of a machine built on it, has failed. Does not
+     * block. In a simulation it fails the test instead.
+     */
+    default void abort(AssertionError violation) {
+        executor().execute(() -> {
+            throw violation;
+        });
+    }
+
+    /** Returns the failed assertion that has stopped the machine; null if there is none. */
+    default @Nullable AssertionError violation() {
+        return null;
+    }
+
     /** Returns a future that completes once the machine has stopped and its ports are released. */
     CompletableFuture<Void> closed();
 

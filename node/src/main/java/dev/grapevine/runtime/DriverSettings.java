@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.RejectedException;
+import dev.grapevine.core.Limits;
 import dev.grapevine.core.RejectionReason;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -23,6 +24,7 @@ public final class DriverSettings {
     int maxQueuedCommands = 16_384;
     int maxQueuedEvents = 16_384;
     DatagramFilter filter = DatagramFilter.NONE;
+    String reportAdvice = "";
 
     @Nullable
     Executor listeners;
@@ -100,6 +102,12 @@ public final class DriverSettings {
     /** Sets the executor for the listener; null for worker threads. */
     public DriverSettings listeners(@Nullable Executor listeners) {
         this.listeners = listeners;
+        return this;
+    }
+
+    /** Sets what else a report of a violated invariant should contain, for the end of the message in the log. */
+    public DriverSettings reportAdvice(String advice) {
+        reportAdvice = " " + advice;
         return this;
     }
 

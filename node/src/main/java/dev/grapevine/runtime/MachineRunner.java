@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,10 @@ final class MachineRunner implements LoopHandler {
     final CounterArray counters = new CounterArray();
     final ChangeNotifier signal = new ChangeNotifier();
     final long startNanos;
+    /** Once it is set, from any thread, the machine gets no more inputs. */
+    final AtomicReference<@Nullable AssertionError> violation = new AtomicReference<>();
+
+    Consumer<AssertionError> onViolation = error -> {};
 
     private final Machine machine;
     private final EventDispatcher dispatcher;
@@ -207,10 +212,16 @@ final class MachineRunner implements LoopHandler {
     }
 
     private void handle(Input input, long now) {
+        if (violation.get() != null) return; // the commands fail when the driver closes
         Effects effects = loop.effects;
         counters.add(Counter.INPUTS, 1);
         try {
-            machine.handle(input, now - startNanos, effects);
+            try {
+                machine.handle(input, now - startNanos, effects);
+            } catch (AssertionError e) {
+                onViolation.accept(e); // nothing that was decided in an impossible state may take effect
+                return;
+            }
             List<Effect> list = effects.list();
             for (int i = 0; i < list.size() && open; i++) {
                 try {
@@ -246,6 +257,10 @@ final class MachineRunner implements LoopHandler {
 
     private void schedule() {
         if (!open || isSuspended) return;
+        if (violation.get() != null) {
+            loop.deadlines.remove(alarm);
+            return;
+        }
         long next = machine.nextDeadlineNanos();
         long at = next >= Long.MAX_VALUE - startNanos ? Long.MAX_VALUE : startNanos + next;
         tickNanos = Math.max(at, backoffUntilNanos);

@@ -46,6 +46,7 @@ public final class SocketDriver implements Driver {
         this.settings = runner.settings;
         this.counters = runner.counters;
         this.address = address;
+        runner.onViolation = this::abort;
     }
 
     @Override
@@ -347,6 +348,23 @@ public final class SocketDriver implements Driver {
         if (!loop.isLoopThread()) closed.join();
         EventLoopPool loops = pool.getAndSet(null);
         if (loops != null) loops.release(loop);
+    }
+
+    @Override
+    public void abort(AssertionError violation) {
+        if (!runner.violation.compareAndSet(null, violation)) return;
+        RuntimeLog.LOG.error(
+                "{} stops, because this invariant does not hold: {}. That is a bug in Grapevine: please report it with this stack trace{}",
+                name(),
+                violation.getMessage(),
+                settings.reportAdvice,
+                violation);
+        loop.remove(this);
+    }
+
+    @Override
+    public @Nullable AssertionError violation() {
+        return runner.violation.get();
     }
 
     /** Makes {@link #close} release the event loop to its pool. */

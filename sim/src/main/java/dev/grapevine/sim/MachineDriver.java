@@ -292,7 +292,7 @@ final class MachineDriver {
         if (packet != null) packet.bytes.position(0).limit(packet.sizeBytes);
         try {
             machineOf(host).handle(input, host.clock.localNanos(now), effects);
-        } catch (RuntimeException failure) {
+        } catch (RuntimeException | AssertionError failure) {
             effects.clear();
             if (failure instanceof IllegalArgumentException invalid && input instanceof Input.CommandReceived command) {
                 simulation.hash().add(String.valueOf(failure.getMessage()));

@@ -7,7 +7,7 @@ package dev.grapevine.sim;
 public final class MachineFailureException extends IllegalStateException {
     private static final long serialVersionUID = 1;
 
-    MachineFailureException(String message, RuntimeException cause) {
+    MachineFailureException(String message, Throwable cause) {
         super(message, cause);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.ring.OwnerTable;
 import java.nio.LongBuffer;
@@ -39,6 +40,7 @@ final class BucketOwner {
     }
 
     void onBuckets(GroupMessage.Buckets message) {
+        CoverageProbe.BUCKETS_HANDED_OVER.hit();
         long[] words = message.words();
         for (int i = 0; i < words.length; i += TokenBuckets.WORDS)
             buckets.merge(words[i], words[i + 1], words[i + 2], group.nowNanos);

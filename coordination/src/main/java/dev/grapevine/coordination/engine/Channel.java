@@ -1,8 +1,10 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Backoff;
+import dev.grapevine.internal.Invariant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +49,7 @@ final class Channel {
     }
 
     Frame request(long nowNanos) {
+        Invariant.check(!isCalling, "a channel has one request under way");
         isCalling = true;
         unansweredSinceNanos = Math.min(unansweredSinceNanos, nowNanos);
         return frame(nowNanos);
@@ -60,6 +63,7 @@ final class Channel {
         }
         sent = acked + messages.size();
         sentNanos = nowNanos;
+        Invariant.check(sent <= acked + unacked.size(), "a channel keeps what it has sent until that is acked");
         return new Frame(epoch, acked, received, messages);
     }
 
@@ -67,6 +71,7 @@ final class Channel {
         isCalling = false;
         if (wasAnswered) return;
         sent = acked;
+        CoverageProbe.GROUP_FRAME_REPEATED.hit();
         retryNanos = nowNanos + Backoff.delay(MIN_BACKOFF_NANOS, failures++, MAX_BACKOFF_NANOS);
     }
 
@@ -79,6 +84,7 @@ final class Channel {
         for (; acked < frame.received(); acked++) unacked.remove();
         int known = (int) Math.min(received - frame.first(), frame.messages().size());
         received += frame.messages().size() - known;
+        Invariant.check(received >= frame.first() + frame.messages().size(), "a channel delivers messages once and without gaps");
         return frame.messages().subList(known, frame.messages().size());
     }
 

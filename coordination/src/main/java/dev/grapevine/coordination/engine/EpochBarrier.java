@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.protocol.Convergecast;
 import dev.grapevine.protocol.MemberTree;
 import java.util.ArrayList;
@@ -53,6 +54,7 @@ final class EpochBarrier {
     boolean onHandedOver(BitSet members) {
         if (self == null || members.length() > tree.size() || !arrivals.add(members, group.nowNanos)) return false;
         if (!hasReported && !arrivals.awaited().intersects(self.subtree())) {
+            CoverageProbe.BARRIER_ALONG_TREE.hit();
             hasReported = true;
             tell(above(self));
         }

@@ -1,6 +1,7 @@
 package dev.grapevine.coordination.engine;
 
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.ring.GroupView;
 import java.util.BitSet;
 import java.util.List;
@@ -125,6 +126,7 @@ public final class GroupMachine {
     }
 
     private void deliver(Channel channel, Frame frame) {
+        Invariant.check(frame.epoch() == group.view.epoch(), "a message is delivered in the epoch in which it was sent, or never");
         // A peer that keeps asking and never acks would fill the memory with responses.
         if (channel.unacked.size() > 4 * Group.MAX_REQUESTS)
             frame = new Frame(frame.epoch(), frame.first(), frame.received(), List.of());
@@ -162,6 +164,7 @@ public final class GroupMachine {
     }
 
     private void onBarrier() {
+        Invariant.check(group.barrier.isComplete(), "an owner decides about new keys only when all members have handed over");
         lockTable.onSynced();
         bucketOwner.onSynced();
     }

@@ -1,5 +1,7 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -82,6 +84,7 @@ public final class JobMachine {
             group.after(waitNanos, wake);
             return;
         }
+        Invariant.check(lock == null || lock.state == Acquisition.State.RELEASED, "a job asks for its lock only after it has released it");
         phase = Phase.LOCKING;
         lock = locks.request(Keys.JOB_LOCK + name, Acquisition.Mode.WAIT, Long.MAX_VALUE, new Acquisition.Listener() {
             @Override
@@ -114,6 +117,7 @@ public final class JobMachine {
     }
 
     private void read() {
+        Invariant.check(phase == Phase.LOCKING && lock().state == Acquisition.State.HELD, "a job's record is read under its lock");
         if (millisUntilWork() > 0) {
             release();
             return;
@@ -135,6 +139,7 @@ public final class JobMachine {
             release();
             return;
         }
+        Invariant.check(phase == Phase.READING, "an attempt is planned once for each read");
         readNanos = group.nowNanos;
         version = table.latest(Keys.JOB_RECORD + name);
         JobRecord stored = JobRecord.of(version);
@@ -164,10 +169,12 @@ public final class JobMachine {
         hasAnnouncedSchedule = true;
         if (record.isRunning()) {
             record = policy.end(record, JobRecord.Outcome.LOST, "", now);
+            CoverageProbe.JOB_RUN_LOST.hit();
             listener.onRunLost(record.attempts().getFirst());
         }
         if (control.isPaused()) return record;
         JobRecord onTime = policy.dropMisfires(record, now);
+        if (onTime.next() != record.next()) CoverageProbe.JOB_MISFIRED.hit();
         if (onTime.next() != record.next()) listener.onMisfire(record.next());
         return onTime;
     }
@@ -177,6 +184,7 @@ public final class JobMachine {
     }
 
     private void run(JobRecord.Attempt attempt, JobControl control) {
+        Invariant.check(phase == Phase.CLAIMING, "a task starts only after all members have its claim");
         phase = Phase.RUNNING;
         if (mayStart()) listener.onStart(attempt, lock(), control.headersFor(attempt));
         else onTaskSkipped();
@@ -198,6 +206,7 @@ public final class JobMachine {
     }
 
     private void finish(JobRecord record) {
+        Invariant.check(phase == Phase.READING || phase == Phase.RUNNING, "an attempt ends once");
         phase = Phase.RECORDING;
         write(record, this::release);
     }
@@ -206,8 +215,10 @@ public final class JobMachine {
         long idleMillis = record.next() == JobRecord.NEVER
                 ? 0
                 : Math.min(record.next() - record.cursor(), Register.FOREVER_NANOS / NANOS_PER_MILLI);
+        Invariant.check(lock().state != Acquisition.State.WAITING, "a job's record is written only by a member that was granted its lock");
         version = version.next(
                 lock(), group.self, Register.encode(record), idleMillis * NANOS_PER_MILLI + JobTable.RETENTION_NANOS);
+        if (lock().state == Acquisition.State.LOST) CoverageProbe.JOB_RECORDED_AFTER_LOSS.hit();
         if (lock().state == Acquisition.State.HELD) table.store.put(version);
         registers.write(version, Long.MAX_VALUE, onDone, ONLY_WHEN_CLOSED);
     }

@@ -1,8 +1,10 @@
 package dev.grapevine.coordination.engine;
 
 import dev.grapevine.coordination.engine.Acquisition.State;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.Invariant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,10 +60,12 @@ public final class LockClient {
 
     private void register(Acquisition acquisition) {
         acquisition.id = group.nextId();
-        acquisitions.put(acquisition.id, acquisition);
+        Acquisition sameId = acquisitions.put(acquisition.id, acquisition);
+        Invariant.check(sameId == null, "each request for a lock has its own id");
     }
 
     private void announce(Acquisition acquisition) {
+        Invariant.check(acquisition.state != State.RELEASED, "a released lock is not reported as held");
         if (acquisition.state != State.WAITING)
             group.send(owner(acquisition), new GroupMessage.Held(acquisition.id, acquisition.lock, acquisition.token));
         else if (group.hasLease())
@@ -77,6 +81,7 @@ public final class LockClient {
     }
 
     private void fail(Acquisition acquisition, Failure failure) {
+        Invariant.check(acquisition.state == State.WAITING, "only a wait for a lock fails");
         release(acquisition);
         acquisition.listener.onFailure(failure);
     }
@@ -86,6 +91,7 @@ public final class LockClient {
         if (acquisition.state != State.HELD) return false;
         group.timers.cancel(acquisition.onTimeout);
         acquisition.onTimeout = () -> {
+            Invariant.check(acquisition.state == State.HELD || acquisition.state == State.LOST, "only a hold expires");
             acquisition.state = State.LOST;
             onExpired.run();
         };
@@ -147,9 +153,11 @@ public final class LockClient {
 
     /** Holds are lost. Waits pause, and go on under a new id, so that no earlier grant counts for them. */
     void onSessionEnded() {
+        Invariant.check(!group.hasLease(), "holders hear of their loss before the next session begins");
         for (Acquisition acquisition : List.copyOf(acquisitions.values())) {
             if (acquisition.state == State.WAITING) {
                 group.send(owner(acquisition), new GroupMessage.Release(acquisition.id, acquisition.lock));
+                CoverageProbe.LOCK_WAIT_RENEWED.hit();
                 acquisitions.remove(acquisition.id);
                 register(acquisition);
             } else lose(acquisition);
@@ -159,6 +167,7 @@ public final class LockClient {
     private static void lose(Acquisition acquisition) {
         if (acquisition.state != State.HELD) return;
         acquisition.state = State.LOST;
+        CoverageProbe.LOCK_LOST.hit();
         acquisition.listener.onLost();
     }
 

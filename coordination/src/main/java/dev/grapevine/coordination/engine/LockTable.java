@@ -1,5 +1,6 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.ring.GroupView;
@@ -67,6 +68,7 @@ final class LockTable {
     }
 
     void onEpoch() {
+        assert tickets == countTickets() : "each holder and waiter is counted once";
         locks.values().forEach(group.timers::cancel);
         locks.values().removeIf(lock -> lock.holds.isEmpty() || !group.hasRetained(Group.slotOf(lock.name)));
         deferred.clear();
@@ -77,6 +79,12 @@ final class LockTable {
             lock.holds.replaceAll(hold -> new Hold(hold.ticket, hold.token, false));
             tickets += lock.holds.size();
         }
+    }
+
+    private int countTickets() {
+        return locks.values().stream()
+                .mapToInt(lock -> lock.holds.size() + lock.waiters.size())
+                .sum();
     }
 
     static long epochOf(long token) {
@@ -98,6 +106,7 @@ final class LockTable {
         Ticket ticket = new Ticket(from, held.id());
         Lock lock = locks.computeIfAbsent(held.lock(), Lock::new);
         lock.removeHolds(hold -> hold.ticket.equals(ticket));
+        CoverageProbe.HOLD_REPORTED.hit();
         lock.holds.add(new Hold(ticket, held.token(), true));
         tickets++;
     }
@@ -141,10 +150,13 @@ final class LockTable {
     }
 
     void onSynced() {
+        Invariant.check(group.barrier.isComplete(), "an unconfirmed hold ends only when all members have reported theirs");
         for (Lock lock : List.copyOf(locks.values())) if (lock.removeHolds(hold -> !hold.isConfirmed)) advance(lock);
         Map<Ticket, GroupMessage.Acquire> requests = new LinkedHashMap<>(deferred);
         deferred.clear();
         requests.forEach((ticket, request) -> onAcquire(ticket.member, request));
+        Invariant.check(deferred.isEmpty() || grants == maxGrants, "after the barrier, a request waits only for the next epoch");
+        assert locks.values().stream().flatMap(lock -> lock.holds.stream()).allMatch(Hold::isConfirmed) : "after the barrier, every hold is confirmed";
     }
 
     void onRelease(String from, GroupMessage.Release release) {
@@ -157,6 +169,7 @@ final class LockTable {
     }
 
     private void advance(Lock lock) {
+        Invariant.check(tickets >= lock.holds.size() + lock.waiters.size(), "each holder and waiter is counted");
         if (!lock.holds.isEmpty()) return;
         if (lock.waiters.isEmpty()) {
             locks.remove(lock.name);
@@ -164,10 +177,14 @@ final class LockTable {
             return;
         }
         long reservedNanos = registers.get(lock.name).timeToLiveNanos();
+        if (reservedNanos > 0) CoverageProbe.LOCK_RESERVED.hit();
         if (reservedNanos > 0) group.after(reservedNanos, lock);
         else if (grants < maxGrants) {
             Hold hold = new Hold(lock.waiters.remove(), (group.view.epoch() << EPOCH_SHIFT) + grants++, true);
             lock.holds.add(hold);
+            Invariant.check(lock.holds.size() == 1, "a lock is granted only while nobody holds it");
+            Invariant.check(grants <= maxGrants, "the tokens of an epoch lie below those of the next");
+            if (!group.barrier.isComplete()) CoverageProbe.LOCK_GRANTED_BEFORE_BARRIER.hit();
             group.send(hold.ticket.member, new GroupMessage.Granted(hold.ticket.id, hold.token));
         }
     }

@@ -2,6 +2,7 @@ package dev.grapevine.coordination.engine;
 
 import dev.grapevine.coordination.engine.GroupMessage.Read;
 import dev.grapevine.coordination.engine.GroupMessage.ReadDone;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.protocol.Convergecast;
 import dev.grapevine.protocol.MemberTree;
 import java.util.BitSet;
@@ -65,7 +66,10 @@ final class RegisterReads {
         MemberTree tree = group.view.tree();
         Answers answers = new Answers(tree.all(), some -> {
             if (some.members.isComplete()) onDone.accept(some.clocks);
-            else some.ask(some.missing(), written, keys, 0);
+            else {
+                CoverageProbe.READ_BYPASSED_TREE.hit();
+                some.ask(some.missing(), written, keys, 0);
+            }
         });
         answers.ask(tree.top(), written, keys, tree.isFlat() ? 0 : Read.MAX_SUBTREE_MILLIS);
         return answers;

@@ -1,7 +1,9 @@
 package dev.grapevine.coordination.engine;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.internal.Invariant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +70,8 @@ public final class Registers {
         }
 
         void end() {
-            rounds.remove(id);
+            Round ended = rounds.remove(id);
+            Invariant.check(ended != null, "a read or a write ends once");
             answers.cancel();
             group.timers.cancel(this);
         }
@@ -183,6 +186,7 @@ public final class Registers {
             copy.serving = preferenceList(key);
             for (Owner owner : copy.serving) if (!copy.served.contains(owner)) sendCopy(owner.name, key);
         });
+        if (!rounds.isEmpty()) CoverageProbe.ROUND_RESTARTED.hit();
         for (Round round : rounds.values()) round.answers = round.send();
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.coordination.engine;
 
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ final class RetainedSlots {
         if (next.session() == 0 || next.session() != before.session() || limits.isReached(Limit.RETAINED_OWNER_TABLES, tables.size())) tables.clear();
         if (!tables.isEmpty()
                 && !tables.getLast().participants().equals(next.owners().participants())) tables.add(next.owners());
+        Invariant.check(next.session() != 0 || tables.isEmpty(), "an owner without a lease retains no slots");
     }
 
     boolean contains(int slot, String self) {

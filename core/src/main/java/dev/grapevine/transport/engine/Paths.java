@@ -3,6 +3,7 @@ package dev.grapevine.transport.engine;
 import static dev.grapevine.transport.engine.TransportSettings.MIN_PACKET_BYTES;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
@@ -349,6 +350,8 @@ final class Paths {
     private void switchTo(Path path, Route route) {
         if (route.equals(path.preferred)) path.preferredFailures = 0;
         else if (path.route.isBetterThan(route)) restartRetests(path);
+        if (route.relay() != null) CoverageProbe.PATH_RELAYED.hit();
+        if (route.relay() == null && route.isTcp() && path.preferred.isUdp()) CoverageProbe.PATH_OVER_TCP.hit();
         path.route = route;
         path.confirmedNanos = Path.NEVER;
     }

@@ -110,7 +110,7 @@ public final class HealthMonitor {
 
     public NodeHealth health() {
         Map<Kind, List<Reason>> found = new TreeMap<>();
-        if (isClosed.getAsBoolean()) found.put(Kind.CLOSED, List.of(HealthReasons.CLOSED));
+        if (isClosed.getAsBoolean()) found.put(Kind.CLOSED, List.of(HealthReasons.closed(driver.violation())));
         else if (driver.isSuspended()) found.put(Kind.CLOSED, List.of(HealthReasons.SUSPENDED));
         else
             for (NodeHealth.Check check : checks)

@@ -17,10 +17,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Words the reasons of a {@link NodeHealth}, each with its remedy. */
 public final class HealthReasons {
-    static final Reason CLOSED = of(Kind.CLOSED, "the node is closed");
+    private static final Reason CLOSED = of(Kind.CLOSED, "the node is closed");
     static final Reason SUSPENDED = of(Kind.CLOSED, "the node is suspended until its application is started again");
     static final Reason LEFT = of(Kind.CLOSED, "the node has left the cluster");
     static final Reason NOT_JOINED = of(
@@ -97,6 +98,14 @@ public final class HealthReasons {
                 "the member at " + member
                         + " is too slow for its topics, and may lose messages: look for a blocked subscriber there",
                 "grapevine topics --addr " + member);
+    }
+
+    static Reason closed(@Nullable AssertionError violation) {
+        if (violation == null) return CLOSED;
+        return of(
+                Kind.CLOSED,
+                "the node has stopped, because this invariant does not hold: " + violation.getMessage()
+                        + "; that is a bug in Grapevine: restart the process, and report the error from its log");
     }
 
     static Reason internalError(Throwable cause) {

@@ -28,7 +28,7 @@ public final class Replay {
         SAME,
         /** The machine diverged: see {@link #divergence}. */
         DIFFERENT,
-        /** The recording has a gap here, or a command that could not be recorded: see {@link #incompleteReason}. */
+        /** A gap, a command that could not be recorded, or a violated invariant: see {@link #incompleteReason}. */
         INCOMPLETE
     }
 
@@ -106,15 +106,17 @@ public final class Replay {
             return null;
         }
         last = current;
-        RuntimeException thrown = null;
+        Throwable thrown = null;
         try {
             machine.handle(current.input(), current.nowNanos(), effects);
-        } catch (RuntimeException exception) {
+        } catch (RuntimeException | AssertionError exception) {
             thrown = exception;
         }
         rewind(current.input());
         compare(current, thrown);
         if (thrown != null) effects.clear();
+        if (state == State.RUNNING && thrown instanceof AssertionError violation)
+            stop("input " + inputs + " violates an invariant, as it did when it was recorded: " + violation.getMessage());
         inputs++;
         if (state == State.RUNNING) advance();
         return current.input();
@@ -153,7 +155,7 @@ public final class Replay {
         }
     }
 
-    private void compare(RecordingEntry.Handled current, @Nullable RuntimeException thrown) {
+    private void compare(RecordingEntry.Handled current, @Nullable Throwable thrown) {
         InputResult recorded = current.result();
         String detail = findMismatch(recorded, thrown);
         if (detail == null && recorded.nextDeadlineNanos() != machine.nextDeadlineNanos())
@@ -165,7 +167,7 @@ public final class Replay {
                 new Divergence(inputs, current.nowNanos(), recording.location(), describe(current.input()), detail);
     }
 
-    private @Nullable String findMismatch(InputResult recorded, @Nullable RuntimeException thrown) {
+    private @Nullable String findMismatch(InputResult recorded, @Nullable Throwable thrown) {
         if (thrown != null || recorded.thrown() != null) {
             String thrownType = thrown == null ? null : thrown.getClass().getName();
             if (thrownType != null && thrownType.equals(recorded.thrown())) return null;

@@ -8,6 +8,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
+import dev.grapevine.internal.Invariant;
 import dev.grapevine.recording.EntryEncoder;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.RecordingEntry;
@@ -42,6 +43,7 @@ class ReplayTest {
             if (!(input instanceof Input.CommandReceived(long id, Command command))) return;
             if (!(command instanceof Add(long number))) throw new IllegalStateException("a " + command);
             if (number < 0) throw new IllegalArgumentException("negative");
+            Invariant.check(number != 13, "no number is unlucky");
             sum += number * step;
             effects.add(new Effect.Complete(id, sum));
         }
@@ -74,11 +76,11 @@ class ReplayTest {
         Input input = new Input.CommandReceived(inputs, command);
         long now = 10 * inputs++;
         Effects effects = new Effects();
-        RuntimeException thrown = null;
+        Throwable thrown = null;
         encoder.input(input, now);
         try {
             recorded.handle(input, now, effects);
-        } catch (RuntimeException exception) {
+        } catch (RuntimeException | AssertionError exception) {
             thrown = exception;
         }
         put(encoder.result(effects, recorded.nextDeadlineNanos(), thrown));
@@ -109,6 +111,17 @@ class ReplayTest {
         assertThat(replay.state()).isEqualTo(Replay.State.SAME);
         assertThat(replay.inputs()).isEqualTo(3);
         assertThat(replay.nowNanos()).isEqualTo(20);
+    }
+
+    @Test
+    void aViolatedInvariantIsReproduced() throws IOException {
+        header(0, 0);
+        record(new Add(5));
+        record(new Add(13));
+        put(encoder.end(2));
+        writeSegment(0);
+        assertThat(replay(1).incompleteReason())
+                .isEqualTo("input 1 violates an invariant, as it did when it was recorded: no number is unlucky");
     }
 
     @Test
