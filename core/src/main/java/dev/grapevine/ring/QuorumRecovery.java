@@ -248,6 +248,7 @@ final class QuorumRecovery {
         if (phase == Phase.WAITING && arbiter.record().equals(challenged)) {
             phase = Phase.CLAIMING;
             Invariant.check(poll.nextEpoch() > challenged.epoch(), "a takeover starts above the epoch in the arbiter's record");
+            Invariant.check(challenged.isChallenged(), "a takeover replaces only a record that was challenged");
             arbiter.claim(poll.nextEpoch(), context);
         } else if (phase == Phase.WAITING || !arbiter.isCalling()) reset();
     }

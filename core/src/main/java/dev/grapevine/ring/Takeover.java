@@ -1,7 +1,6 @@
 package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
 import dev.grapevine.ring.RingMessage.PollReply;
 import java.util.Collections;
@@ -89,7 +88,6 @@ final class Takeover {
 
     /** Tries to replace the {@link #record}. Until the new voters update it, anybody may take over again. */
     void claim(long term, RingContext context) {
-        Invariant.check(record().isChallenged(), "a takeover replaces only a record that was challenged");
         claim = new ArbiterRecord(
                 term, term - 1, leaseTime, false, List.of(), context.random().nextLong());
         hasWon = false;

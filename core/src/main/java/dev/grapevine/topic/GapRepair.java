@@ -293,7 +293,7 @@ final class GapRepair {
         CatchUpRequest catchUp = catchUps.get(publisher);
         if (catchUp != null
                 && catchUp.watermark() > catchUp.last()
-                && number > catchUp.last() - batchesPerRequest / 4
+                && number > catchUp.last() - Math.ceilDiv(batchesPerRequest, 4)
                 && from.equals(catchUp.peer()))
             catchUp(from, new Watermark(publisher, catchUp.watermark()), log, catchUp.last());
         Missing entry = missing.get(new BatchId(publisher, number));
