@@ -80,7 +80,6 @@ class ViolatedInvariantIT {
     void healthNamesTheInvariantAndTheRecordingIsWritten() {
         try (Grapevine node = Clusters.local("a").record(directory).start()) {
             node.state().lwwMap("config", Codec.STRING).put("the last key", "value").join();
-            node.state().flush().join();
             ExtensionHost.of(node).driver().abort(new AssertionError("an account is never overdrawn"));
 
             Clusters.eventually("the node stops", node::isClosed);
