@@ -39,8 +39,6 @@ public enum CoverageProbe {
     FAILED_MEMBER_REPLACED,
     /** A member that was away for over ten minutes still lists one that left and was reaped meanwhile. */
     REAPED_MEMBER_REFUSED,
-    /** A TCP connection fails while it carries a table or a large announcement of joins. */
-    ANNOUNCEMENT_REROUTED,
 
     // ---- transport ----
 

@@ -33,8 +33,6 @@ public enum Limit {
     RETURN_GROUP(8, 2, Effect.DELAYS),
     /** The members in one message that compares member lists. */
     MEMBERS_PER_SUMMARY(120, 2, Effect.DELAYS),
-    /** The members that one message asks for after such a comparison. */
-    MEMBERS_PER_PULL(240, 2, Effect.DELAYS),
     /** The comparisons of member lists that a member answers in one probe interval. */
     COMPARISONS_PER_INTERVAL(64, 2, Effect.DELAYS),
     /** The indirect probes that a member relays at once. */
@@ -130,8 +128,11 @@ public enum Limit {
     PRECOMPUTED_TREE_MEMBERS(1_000, 2, Effect.DELAYS),
     /** The unacked batches on one link. From an eighth of it on, and at least one, batches go reliably. */
     BATCHES_IN_FLIGHT(512, 2, Effect.DELAYS),
-    /** How far beyond a gap a member accepts batches. Best-effort batches may be reordered by an eighth of it. */
-    BATCHES_AHEAD(8_192, 3, Effect.DELAYS),
+    /**
+     * How far beyond a gap a member accepts batches. Best-effort batches may be reordered by an eighth of it. A window or
+     * a request takes at most a sixteenth, since what lies beyond is dropped and stalls its link; hence the smallest value.
+     */
+    BATCHES_AHEAD(8_192, 32, Effect.DELAYS),
     /** The missing batches that a member repairs one by one. It leaves the rest to anti-entropy. */
     MISSING_BATCHES(20_000, 2, Effect.DELAYS),
     /** The peers that a member remembers as having a missing batch. */
@@ -140,10 +141,8 @@ public enum Limit {
     GAP_BATCHES(512, 2, Effect.DELAYS),
     /** The batches that a member asks for in one step of catching up. */
     BATCHES_PER_REQUEST(64, 2, Effect.DELAYS),
-    /** The batches that a member sends for one request. */
+    /** The batches that a member sends for one request. Four times as many may wait for the window of one link. */
     BATCHES_SERVED(256, 2, Effect.DELAYS),
-    /** The requested batches that wait for the window of one link. */
-    QUEUED_BATCH_REQUESTS(1_024, 2, Effect.DELAYS),
     /** The publishers that one message acks. */
     ACKS_PER_MESSAGE(32, 2, Effect.DELAYS),
     /** The publishers that share a hash when two members compare their batches. */
@@ -185,7 +184,12 @@ public enum Limit {
     /** The requests for permits that a member has under way. Further ones are undecided. */
     PENDING_CHARGES(65_536, 2, Effect.REJECTS),
     /** The requests for permits that wait at their owner for a barrier. Further ones are undecided. */
-    DEFERRED_CHARGES(65_536, 2, Effect.REJECTS);
+    DEFERRED_CHARGES(65_536, 2, Effect.REJECTS),
+
+    // ---- listeners ----
+
+    /** The changes that wait for a listener. Beyond it, those of one key are merged, so that it sees only the latest. */
+    QUEUED_CHANGES(1_024, 2, Effect.FORGETS);
 
     /** What crossing a limit does, by design. */
     public enum Effect {

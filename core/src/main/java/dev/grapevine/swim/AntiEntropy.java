@@ -14,6 +14,7 @@ import java.util.Arrays;
  * stateless: each message contains everything needed to reply to it.
  */
 final class AntiEntropy {
+    private static final int MAX_PULL = 240; // 960 bytes, to fit a packet
     private static final int MAX_RESPONSE_BYTES = 11_200; // per response: eight packets
     private static final int CATCH_UP_PROBES = 12; // maximum probes in one catch-up burst
     // Then tables are compared even while updates spread. A choice: less fetches what gossip would bring.
@@ -150,7 +151,7 @@ final class AntiEntropy {
                 .sorted()
                 .toArray();
         int low = 0;
-        int maxCount = context.limits.get(Limit.MEMBERS_PER_SUMMARY);
+        int maxCount = context.limits.get(Limit.MEMBERS_PER_SUMMARY); // to fit a packet
         Limit.MEMBERS_PER_SUMMARY.crossedIf(rows.length > maxCount);
         for (int start = 0; start == 0 || start < rows.length; start += maxCount) {
             int count = Math.min(rows.length - start, maxCount);
@@ -192,7 +193,7 @@ final class AntiEntropy {
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
         }
         int missing = 0;
-        for (int i = 0; i < tags.length && !context.limits.isReached(Limit.MEMBERS_PER_PULL, missing); i++) if (!matched[i]) pull[missing++] = tags[i];
+        for (int i = 0; i < tags.length && missing < MAX_PULL; i++) if (!matched[i]) pull[missing++] = tags[i];
         if (missing > 0) context.send(from, new Message.SyncPull(Arrays.copyOf(pull, missing)));
     }
 

@@ -1,6 +1,5 @@
 package dev.grapevine.swim;
 
-import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Broadcast;
@@ -184,7 +183,6 @@ final class MemberAnnouncer {
         Pending lost = pending.remove(sequence);
         if (lost == null) return;
         if (lost.child().equals(lastJoiner)) lastJoiner = null;
-        CoverageProbe.ANNOUNCEMENT_REROUTED.hit();
         forward(lost.announcement(), lost.child(), lost.subtree(), 1);
     }
 

@@ -85,7 +85,7 @@ final class GapRepair {
         this.store = store;
         this.outages = outages;
         this.flow = flow;
-        batchesPerRequest = context.limits.get(Limit.BATCHES_PER_REQUEST);
+        batchesPerRequest = context.batchesPerRequest;
     }
 
     // ---- single batches

@@ -77,7 +77,6 @@ final class PeerLink {
     long unackedBytes;
 
     private final TopicContext context;
-    private final int windowBatches;
     private final List<TopicMessage> outbox = new ArrayList<>();
     private final LinkedHashSet<BatchId> requests = new LinkedHashSet<>();
     private final LinkedHashSet<BatchId> pushes = new LinkedHashSet<>();
@@ -87,7 +86,6 @@ final class PeerLink {
 
     PeerLink(TopicContext context, Address address) {
         this.context = context;
-        windowBatches = context.limits.get(Limit.BATCHES_IN_FLIGHT);
         createdNanos = context.nowNanos;
         this.address = address;
     }
@@ -123,7 +121,8 @@ final class PeerLink {
 
     /** Queues a requested batch ahead of the pushes, which are of little use behind a gap. */
     void queueRequest(BatchId id) {
-        if (!context.limits.isReached(Limit.QUEUED_BATCH_REQUESTS, requests.size()) && !pushes.contains(id)) requests.add(id);
+        // A response that is cut short here stalls the catch-up until the next comparison, so several must fit.
+        if (requests.size() < 4 * context.limits.get(Limit.BATCHES_SERVED) && !pushes.contains(id)) requests.add(id);
     }
 
     /** Returns the next batch to send; null if none waits or the window is full. */
@@ -136,7 +135,7 @@ final class PeerLink {
 
     /** Returns whether a new batch would have to wait. */
     boolean isWindowFull() {
-        return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= windowBatches) || bytesInFlight >= WINDOW_BYTES;
+        return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= context.windowBatches) || bytesInFlight >= WINDOW_BYTES;
     }
 
     // ---- batches in flight

@@ -68,6 +68,10 @@ final class TopicContext {
     final int maxAhead;
     /** The reordering window of best-effort batches. */
     final int reorderWindow;
+    /** The most unacked batches on one link. */
+    final int windowBatches;
+    /** The batches that one step of catching up asks for. */
+    final int batchesPerRequest;
     /** At this many unacked batches, further ones go reliably: unlike UDP, that has congestion control. */
     final int maxUnreliable;
     final Topology topology;
@@ -105,8 +109,10 @@ final class TopicContext {
         this.settings = settings;
         limits = settings.limits();
         maxAhead = limits.get(Limit.BATCHES_AHEAD);
-        reorderWindow = Math.max(2, maxAhead / 8);
-        maxUnreliable = Math.ceilDiv(limits.get(Limit.BATCHES_IN_FLIGHT), 8);
+        reorderWindow = maxAhead / 8;
+        windowBatches = Math.min(limits.get(Limit.BATCHES_IN_FLIGHT), maxAhead / 16);
+        batchesPerRequest = Math.min(limits.get(Limit.BATCHES_PER_REQUEST), maxAhead / 16);
+        maxUnreliable = Math.ceilDiv(windowBatches, 8);
         topology = Topology.of(self, settings);
     }
 

@@ -161,7 +161,7 @@ final class NodeLauncher {
             NodeMachine machine = new NodeMachine(settings, random(randomSeed), interner(binding));
             EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
             ListenerRegistry listeners =
-                    new ListenerRegistry(config.name, settings.protocols().bufferBytes());
+                    new ListenerRegistry(config.name, settings.protocols().bufferBytes(), settings.protocols().limits());
             MachineHealth health = new MachineHealth(machine, () -> lookup == null ? null : lookup.unresolvedName());
             EventRouter router =
                     new EventRouter(machine, listeners, health, store == null ? null : store::onEvent, logger);

@@ -1,6 +1,8 @@
 package dev.grapevine.node.listeners;
 
 import dev.grapevine.core.Event;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.query.QueryReceived;
 import dev.grapevine.runtime.RuntimeEvent.EventsLost;
 import dev.grapevine.state.Entry;
@@ -20,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ListenerQueue implements ListenerRegistry.Queue {
     private static final int EVENT_OVERHEAD_BYTES = 256; // estimated memory per event besides its payload
-    private static final int COALESCE_AFTER_EVENTS = 1_024;
     private static final int EVENTS_PER_TASK = 256; // then other listeners get a turn on an executor with few threads
 
     private record Queued(Event event, long bytes) {}
@@ -28,6 +29,7 @@ final class ListenerQueue implements ListenerRegistry.Queue {
     private final Consumer<? super Event> listener;
     private final @Nullable Coalescing<?> coalescing;
     private final long maxBytes;
+    private final int coalesceAfter;
     // The rest is guarded by this.
     private final ArrayDeque<Queued> queue = new ArrayDeque<>();
     private final LinkedHashMap<Object, Event> coalesced = new LinkedHashMap<>(); // all newer than those in the queue
@@ -37,10 +39,11 @@ final class ListenerQueue implements ListenerRegistry.Queue {
     private boolean running;
     private int idleSeconds;
 
-    ListenerQueue(Consumer<? super Event> listener, @Nullable Coalescing<?> coalescing, long maxBytes) {
+    ListenerQueue(Consumer<? super Event> listener, @Nullable Coalescing<?> coalescing, long maxBytes, Limits limits) {
         this.listener = listener;
         this.coalescing = coalescing;
         this.maxBytes = maxBytes;
+        coalesceAfter = limits.get(Limit.QUEUED_CHANGES);
     }
 
     @Override
@@ -63,7 +66,7 @@ final class ListenerQueue implements ListenerRegistry.Queue {
         if (coalescing != null
                 && (coalescing.isLossless()
                         || isFull
-                        || queue.size() >= COALESCE_AFTER_EVENTS
+                        || Limit.QUEUED_CHANGES.crossedIf(queue.size() >= coalesceAfter)
                         || !coalesced.isEmpty())) {
             Object key = coalescing.keyOf(event);
             Event older = coalesced.remove(key); // the merged event moves to the end, which keeps a writer's order

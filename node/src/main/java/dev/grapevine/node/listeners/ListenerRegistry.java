@@ -7,6 +7,7 @@ import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.Subscription;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.Limits;
 import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.health.RecentFaults;
 import dev.grapevine.runtime.Driver;
@@ -54,6 +55,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
 
     private final String node;
     private final long maxQueueBytes;
+    private final Limits limits;
     private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
     private final SubscribedTopics subscribedTopics = new SubscribedTopics();
     private final AtomicLong lastSubscriberId = new AtomicLong();
@@ -68,9 +70,10 @@ public final class ListenerRegistry implements NodeHealth.Check {
     private long nextLogNanos = Long.MIN_VALUE;
 
     /** @param maxQueueBytes the limit of each listener's queue */
-    public ListenerRegistry(String node, long maxQueueBytes) {
+    public ListenerRegistry(String node, long maxQueueBytes, Limits limits) {
         this.node = node;
         this.maxQueueBytes = maxQueueBytes;
+        this.limits = limits;
     }
 
     /**
@@ -80,7 +83,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
      * @param filter runs on the event loop, so it must not call application code
      */
     public Subscription add(String description, Predicate<Event> filter, Consumer<? super Event> listener) {
-        return add(new Subscriber(description, filter, new ListenerQueue(listener, null, maxQueueBytes), event -> {}));
+        return add(new Subscriber(description, filter, new ListenerQueue(listener, null, maxQueueBytes, limits), event -> {}));
     }
 
     /** Adds a listener for events of one type; {@code onLost} gets the number of dropped ones, in their place. */
@@ -108,7 +111,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
         Predicate<Event> isLoss = event -> !(event instanceof TopicEvent.Delivered) && concerns(event, topic);
         return add(
                 topic,
-                new Subscriber("losses", isLoss, new ListenerQueue(listener, coalescing, maxQueueBytes), event -> {}));
+                new Subscriber("losses", isLoss, new ListenerQueue(listener, coalescing, maxQueueBytes, limits), event -> {}));
     }
 
     private Subscription add(String topic, Subscriber subscriber) {
@@ -166,7 +169,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
         return add(new Subscriber(
                 type.getSimpleName(),
                 event -> type.isInstance(event) && filter.test(type.cast(event)),
-                new ListenerQueue(event -> listener.accept(type.cast(event)), coalescing, maxQueueBytes),
+                new ListenerQueue(event -> listener.accept(type.cast(event)), coalescing, maxQueueBytes, limits),
                 event -> {}));
     }
 

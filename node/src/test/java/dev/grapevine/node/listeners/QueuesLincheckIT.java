@@ -4,6 +4,7 @@ import static dev.grapevine.runtime.Interleavings.check;
 import static dev.grapevine.runtime.Interleavings.share;
 
 import dev.grapevine.core.Event;
+import dev.grapevine.core.Limits;
 import dev.grapevine.node.tasks.KeyedExecutor;
 import dev.grapevine.runtime.Interleavings;
 import dev.grapevine.runtime.RuntimeEvent.EventsLost;
@@ -38,7 +39,7 @@ class QueuesLincheckIT {
     void aFullListenerQueueReportsEachLossInItsPlace() {
         Interleavings.explore(threads -> {
             List<Event> delivered = new ArrayList<>();
-            var queue = share(new ListenerQueue(delivered::add, null, 1));
+            var queue = share(new ListenerQueue(delivered::add, null, 1, Limits.DEFAULT));
             threads.execute(() -> queue.open(threads));
             for (int i = 0; i < 4; i++) queue.offer(new Numbered(i));
             threads.join();
@@ -58,7 +59,7 @@ class QueuesLincheckIT {
             var queue = share(new ListenerQueue(
                     event -> delivered.add(((Numbered) event).number()),
                     Coalescing.newest(Numbered.class, event -> "key"),
-                    1));
+                    1, Limits.DEFAULT));
             queue.open(threads);
             for (int i = 0; i < 4; i++) queue.offer(new Numbered(i));
             threads.join();
