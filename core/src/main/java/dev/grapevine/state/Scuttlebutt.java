@@ -23,7 +23,6 @@ import java.util.Set;
 final class Scuttlebutt {
     private static final int VERSION_ENTRY_BYTES = 11;
     private static final int HEADER_BYTES = 48;
-    // So that one exchange costs little however many origins differ, and a new node loads from many peers.
 
     private final ReplicaContext context;
     private final Outbox outbox;
@@ -122,6 +121,7 @@ final class Scuttlebutt {
     private void sendDigests(Address to, int[] local, int[] remote) {
         List<Integer> listed = new ArrayList<>();
         for (int i = 0; i < local.length; i++) if (local[i] != remote[i]) listed.add(i);
+        // So that one exchange costs little however many origins differ, and a new node loads from many peers.
         while (context.limits.isExceeded(Limit.LISTED_BUCKETS, listed.size())) listed.remove(context.random.nextInt(listed.size()));
         // Digests must not starve deltas. When the budget is low, send a small random subset.
         long minBytes = Math.min(outbox.datagramBytes, (long) outbox.gossipBudget.capacity() / 2);

@@ -9,7 +9,7 @@ import java.util.List;
 
 /** Acks received batches: by amount while they flow, and otherwise after a delay that lets them share an ack. */
 record Acks(TopicContext context, FlowControl flow) {
-    // Fractions of the sender's windows, so that it never waits for the timer.
+    // Acks are due at fractions of the sender's windows, so that it never waits for the timer.
     private static final int BYTES_PER_ACK = PeerLink.WINDOW_BYTES / 4;
 
     /** Notes a batch from a peer. Best-effort ones are acked only by amount, which is enough for backpressure. */

@@ -10,6 +10,8 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.Secret;
 import dev.grapevine.management.OverviewReport;
@@ -32,6 +34,7 @@ import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.ProcessSecret;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -278,7 +281,7 @@ class EntryCodecTest {
                 MembershipSettings.of(Profile.WAN),
                 new RumorSettings(5, 2, GossipMode.PULL, true),
                 List.of(new KnownPeer("peer", V6)),
-                ProtocolSettings.DEFAULT,
+                ProtocolSettings.DEFAULT.withLimits(new Limits(Map.of(Limit.TREE_FANOUT, 2))),
                 TransportSettings.DEFAULT);
         RecordingEntry.Header header =
                 new RecordingEntry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(original));
@@ -289,6 +292,13 @@ class EntryCodecTest {
         assertThat(decoded.tags()).isEqualTo(original.tags());
         assertThat(decoded.knownPeers()).isEqualTo(original.knownPeers());
         assertThat(decoded.protocols()).isEqualTo(original.protocols());
+
+        // The default limits are left out, so that recordings from before there were limits stay valid.
+        byte[] plain = EntryEncoder.settings(original.withProtocols(ProtocolSettings.DEFAULT));
+        assertThat(new String(plain, StandardCharsets.ISO_8859_1)).doesNotContain("limits");
+        header = new RecordingEntry.Header("node", "name", 1, 0, 0, 0, 0, plain);
+        decoded = EntryDecoder.settings(header, NodeSettings.class, KeyFinder.among(List.of(key)));
+        assertThat(decoded.protocols()).isEqualTo(ProtocolSettings.DEFAULT);
     }
 
     @Test
