@@ -13,8 +13,8 @@
     <module>core</module>
     <module>node</module>
     <module>sim</module>
-    <module>testkit</module>
     <module>coordination</module>
+    <module>testkit</module>
     <module>integrations/caffeine</module>
     <module>integrations/grpc</module>
     <module>integrations/jackson</module>

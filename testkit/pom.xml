@@ -4,12 +4,13 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.2.0</version></parent>
   <artifactId>grapevine-testkit</artifactId>
   <name>Grapevine testkit</name>
-  <description>A JUnit extension that runs your code on a simulated cluster, in virtual time.</description>
+  <description>Runs your code on a simulated cluster, in virtual time: a JUnit extension, and a checker that searches for bugs.</description>
   <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-coordination</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <!-- Yours: any JUnit from 5.9 on. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>

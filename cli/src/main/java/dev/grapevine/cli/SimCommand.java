@@ -1,8 +1,8 @@
 package dev.grapevine.cli;
 
 import dev.grapevine.cli.epidemic.EpidemicCommand;
+import dev.grapevine.cli.sim.CheckCommand;
 import dev.grapevine.cli.sim.FuzzCommand;
-import dev.grapevine.cli.sim.PodLifeCommand;
 import dev.grapevine.cli.sim.RunCommand;
 import dev.grapevine.cli.sim.SweepCommand;
 import dev.grapevine.cli.sim.TraceCommand;
@@ -15,15 +15,17 @@ import picocli.CommandLine.Command;
         description = "Simulate clusters and epidemics deterministically, in virtual time.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
+            CheckCommand.class,
             RunCommand.class,
             FuzzCommand.class,
-            PodLifeCommand.class,
             SweepCommand.class,
             WhatIfCommand.class,
             TraceCommand.class,
             EpidemicCommand.class,
         },
         footer = {
+            "  # A search for broken guarantees",
+            "  grapevine sim check --duration 1m",
             "  # Crashes in a cluster of 100 nodes",
             "  grapevine sim run crash-ten --nodes 100 --seed 2",
             "  # An epidemic among a million nodes, compared with theory",

@@ -55,7 +55,7 @@ class ArchitectureTest {
             entry("core", Set.of()),
             entry("node", Set.of("core")),
             entry("sim", Set.of("core")),
-            entry("testkit", Set.of("core", "node", "sim")),
+            entry("testkit", Set.of("core", "node", "sim", "coordination")),
             entry("coordination", Set.of("core", "node")),
             entry("caffeine", Set.of("core", "node")),
             entry("micrometer", Set.of("core", "node")),

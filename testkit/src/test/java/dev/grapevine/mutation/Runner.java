@@ -95,7 +95,6 @@ final class Runner {
 
     /** Runs all static initializers with the mutants off: one that fails would fail every later test. */
     private static List<Class<?>> initializeClasses(Path work) throws IOException, ClassNotFoundException {
-        Class.forName("dev.grapevine.history.Invariant"); // before the classes whose constants it collects
         List<Class<?>> classes = new ArrayList<>();
         for (Path directory : List.of(work.resolve("core"), work.resolve("other"))) {
             for (Path file : Schemata.classFiles(directory)) {

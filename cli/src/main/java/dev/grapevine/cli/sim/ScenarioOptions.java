@@ -35,8 +35,8 @@ public final class ScenarioOptions {
     }
 
     void check(Output output) {
-        if (scenario.equals(PodLifeCommand.NAME))
-            throw output.usageError("pod-life has options of its own: run grapevine sim pod-life");
+        if (scenario.equals("pod-life"))
+            throw output.usageError("pod-life is a set of faults, and no scenario: run grapevine sim check --only pod-life");
     }
 
     Map<String, String> settings() {

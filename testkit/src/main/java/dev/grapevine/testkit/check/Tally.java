@@ -1,0 +1,94 @@
+package dev.grapevine.testkit.check;
+
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.core.Limit;
+import dev.grapevine.testkit.check.Verdict.Finding;
+import dev.grapevine.testkit.faults.Plan;
+import dev.grapevine.testkit.guarantees.Guarantees;
+import dev.grapevine.testkit.guarantees.KnownFault;
+import dev.grapevine.testkit.history.Invariant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Adds up the verdicts of one search. Thread-safe. */
+final class Tally {
+    /** An invariant must apply to one in so many histories. */
+    private static final int RAREST = 1_000;
+
+    /** One that does is then missed with a probability of e^-3. */
+    private static final int HISTORIES_TO_JUDGE = 3 * RAREST;
+
+    /** A violation that fails the search, and its history. */
+    record Found(Verdict verdict, Finding finding) {}
+
+    private final long startNanos = System.nanoTime();
+    private final Map<String, Long> probesBefore = probes();
+    private final Map<String, Long> applied = new LinkedHashMap<>();
+    private final Map<String, Long> excuses = new LinkedHashMap<>();
+    private final Map<String, Report.Known> known = new LinkedHashMap<>();
+    private final Map<String, Found> found = new TreeMap<>();
+    private final String wanted;
+    private long histories;
+    private double simulatedSeconds;
+
+    /** @param wanted the name of a known fault that counts as a failure; empty for none */
+    Tally(List<Invariant> invariants, String wanted) {
+        this.wanted = wanted;
+        applied.put(Guarantees.NO_EXCEPTION, 0L);
+        invariants.forEach(invariant -> applied.put(invariant.name(), 0L));
+        Guarantees.excuses().forEach(excuse -> excuses.put(excuse, 0L));
+        KnownFault.ALL.forEach(fault -> known.put(fault.name(), new Report.Known(fault.name(), 0, 0)));
+    }
+
+    double seconds() {
+        return (System.nanoTime() - startNanos) / 1e9;
+    }
+
+    synchronized long histories() {
+        return histories;
+    }
+
+    /** Of several failures of one invariant it keeps that of the lowest seed, so that the number of threads does not matter. */
+    synchronized void add(Verdict verdict) {
+        histories++;
+        simulatedSeconds += verdict.history().now();
+        verdict.applied().forEach(invariant -> applied.merge(invariant, 1L, Long::sum));
+        verdict.excuses().forEach(excuse -> excuses.merge(excuse, 1L, Long::sum));
+        verdict.findings().stream().map(Finding::knownFault).distinct().forEach(name -> known.computeIfPresent(name,
+                (key, before) -> new Report.Known(name, before.histories() + 1, before.histories() == 0 ? seconds() : before.firstAfter())));
+        for (Finding finding : verdict.findings())
+            if (finding.knownFault().equals(wanted))
+                found.merge(finding.invariant(), new Found(verdict, finding), (one, other) -> seed(one) <= seed(other) ? one : other);
+    }
+
+    private static long seed(Found found) {
+        return found.verdict.plan().setup().seed();
+    }
+
+    /** Returns the failures in the order of their seeds. */
+    synchronized List<Found> found() {
+        return found.values().stream().sorted(Comparator.comparingLong(Tally::seed)).toList();
+    }
+
+    /** @param isComplete whether the search could use all parts, so that every invariant had its chance */
+    synchronized Report report(long firstSeed, double seconds, List<Failure> failures, boolean isComplete) {
+        List<String> hardlyApplied = !isComplete || histories < HISTORIES_TO_JUDGE
+                ? List.of()
+                : applied.keySet().stream().filter(name -> applied.getOrDefault(name, 0L) < histories / RAREST - 2).toList();
+        Map<String, Long> probes = probes();
+        probes.entrySet().removeIf(probe -> probe.getValue() > probesBefore.getOrDefault(probe.getKey(), 0L));
+        return new Report(firstSeed, histories, seconds, simulatedSeconds, failures, Collections.unmodifiableMap(applied), hardlyApplied,
+                Collections.unmodifiableMap(excuses), List.copyOf(known.values()), List.copyOf(probes.keySet()));
+    }
+
+    private static Map<String, Long> probes() {
+        Map<String, Long> hits = new LinkedHashMap<>();
+        for (CoverageProbe probe : CoverageProbe.values()) hits.put(Plan.label(probe), probe.hits());
+        for (Limit limit : Limit.values()) hits.put("limit " + Plan.label(limit), limit.crossings());
+        return hits;
+    }
+}

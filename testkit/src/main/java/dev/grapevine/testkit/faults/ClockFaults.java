@@ -1,0 +1,47 @@
+package dev.grapevine.testkit.faults;
+
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.Instance;
+import java.util.List;
+
+/** Wall clocks that jump, and clocks that drift. */
+final class ClockFaults {
+    private static final long PERCENT_PPB = 10_000_000;
+
+    /** A clock that is further off is put right in the end. */
+    private static final long MAX_LASTING_MILLIS = 600_000;
+
+    private static final long DAYS_MILLIS = 3 * 86_400_000L;
+
+    /** So that the clocks do not part by more than a wrong one does. */
+    private static final double MAX_DRIFT_SECONDS = 3_600;
+
+    private ClockFaults() {}
+
+    static void jump(Injection fault) {
+        fault.victim().ifPresent(victim -> {
+            long range = fault.pick(List.of(2_000L, 30_000L, MAX_LASTING_MILLIS, MAX_LASTING_MILLIS, DAYS_MILLIS));
+            setOffset(fault.cluster, victim, fault.random.nextLong(-range, range));
+            if (range <= MAX_LASTING_MILLIS && fault.random.nextBoolean()) return;
+            // So far off, a clock is a fault for as long as it stays so: it may refuse every certificate.
+            if (range > MAX_LASTING_MILLIS)
+                fault.cluster.begin(Cause.CLOCK, fault.cluster.topology.machineOf(victim), "that clock stays wrong", fault.seconds);
+            fault.cluster.sleep(fault.seconds);
+            setOffset(fault.cluster, victim, 0);
+        });
+    }
+
+    private static void setOffset(Cluster cluster, Instance victim, long millis) {
+        long jump = cluster.clocks.setOffset(victim.pod().machine(), millis);
+        cluster.begin(Cause.CLOCK, cluster.topology.machineOf(victim), "the wall clock of the machine of " + victim + " jumps by " + jump + " ms", 0);
+    }
+
+    /** Lets clock rates differ by almost 10 % for a while. */
+    static void drift(Injection fault) {
+        Cluster cluster = fault.cluster;
+        List<Integer> machines = cluster.history.running().stream().map(instance -> instance.pod().machine()).distinct().toList();
+        for (int machine : machines) cluster.clocks.setDrift(machine, (fault.random.nextBoolean() ? 9 : -9) * PERCENT_PPB / 2);
+        fault.lasting(Math.min(fault.seconds, MAX_DRIFT_SECONDS))
+                .disturb(Cause.CLOCK, Topology.all(), "clock rates differ by up to 9 %", () -> machines.forEach(machine -> cluster.clocks.setDrift(machine, 0)));
+    }
+}

@@ -1,0 +1,112 @@
+package dev.grapevine.testkit.faults;
+
+import dev.grapevine.testkit.history.Disturbance;
+import dev.grapevine.testkit.history.Instance;
+import java.util.List;
+
+/** Processes that crash, stop, restart or freeze, and application code that misbehaves. */
+final class ProcessFaults {
+    private ProcessFaults() {}
+
+    static void replace(Injection fault, boolean isGraceful) {
+        fault.victim().ifPresent(victim -> replace(fault, victim, isGraceful));
+    }
+
+    /** Ends a process, and starts one with a new name after the step's duration. */
+    static void replace(Injection fault, Instance victim, boolean isGraceful) {
+        if (!end(fault, victim, isGraceful)) return;
+        fault.cluster.sleep(fault.seconds);
+        fault.cluster.replace(victim, fault.random);
+    }
+
+    /** Returns false if another step is about to end the process. */
+    static boolean end(Injection fault, Instance victim, boolean isGraceful) {
+        if (!fault.cluster.claim(victim)) return false;
+        endClaimed(fault, victim, isGraceful);
+        return true;
+    }
+
+    private static void endClaimed(Injection fault, Instance victim, boolean isGraceful) {
+        fault.cluster.lastCalls(victim, fault.random);
+        if (isGraceful) fault.cluster.stop(victim);
+        else fault.cluster.kill(victim, fault.oneIn(3));
+    }
+
+    static void restart(Injection fault) {
+        fault.victim().ifPresent(victim -> restart(fault, victim, fault.oneIn(4), !fault.oneIn(3)));
+    }
+
+    /** Ends a process, and starts it again in place after the step's duration. Returns what runs there in the end. */
+    static Instance restart(Injection fault, Instance victim, boolean isGraceful, boolean keepsDisk) {
+        if (!fault.cluster.claim(victim)) return victim;
+        fault.cluster.reserve(victim);
+        endClaimed(fault, victim, isGraceful);
+        fault.cluster.sleep(fault.seconds);
+        return fault.cluster.restart(victim, keepsDisk);
+    }
+
+    /** Restarts a member again and again, while the only witness of its first writes may be cut off. */
+    static void crashLoop(Injection fault) {
+        fault.victim().ifPresent(victim -> {
+            Instance witness = fault.pick(fault.cluster.available());
+            int restarts = fault.random.nextInt(2, 7);
+            boolean hidesWitness = witness != victim && fault.random.nextBoolean();
+            if (hidesWitness) {
+                NetworkFaults.isolate(fault.lasting(1.5), List.of(victim, witness));
+                fault.cluster.sleep(1);
+                NetworkFaults.isolate(fault.lasting(3.0 * restarts), List.of(witness));
+            }
+            Instance current = victim;
+            for (int i = 0; i < restarts; i++) {
+                current = restart(fault.lasting(0.01), current, false, !fault.oneIn(3));
+                fault.cluster.sleep(fault.between(0.1, 8));
+            }
+        });
+    }
+
+    /** Kills up to all members within a few seconds, as a poisoned request does. */
+    static void crashSeveral(Injection fault) {
+        List<Instance> candidates = fault.cluster.available();
+        double spread = fault.between(0.001, 4);
+        boolean keepsNames = fault.random.nextBoolean();
+        fault.cluster.inParallel(fault.take(candidates, fault.random.nextInt(2, candidates.size() + 3)), victim -> {
+            fault.cluster.sleep(fault.random.nextDouble(spread));
+            Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
+            if (keepsNames) restart(own, victim, false, true);
+            else replace(own, victim, false);
+        });
+    }
+
+    static void pause(Injection fault) {
+        List<Instance> candidates = fault.cluster.available();
+        for (Instance victim : fault.oneIn(6) ? candidates : fault.take(candidates, 1)) freeze(fault, victim, false);
+    }
+
+    /** Stops the monotonic clock of a machine too. */
+    static void suspend(Injection fault) {
+        fault.victim().ifPresent(chosen -> {
+            for (Instance victim : fault.cluster.available()) if (victim.pod().machine() == chosen.pod().machine()) freeze(fault, victim, true);
+        });
+    }
+
+    private static void freeze(Injection fault, Instance victim, boolean stopsClock) {
+        fault.cluster.freeze(victim, stopsClock, fault.seconds);
+        fault.cluster.platform.expireRows(Topology.hosts(List.of(victim)), fault.seconds);
+    }
+
+    static void pauseRepeatedly(Injection fault) {
+        fault.victim().ifPresent(victim -> {
+            double longest = fault.between(1, 10);
+            for (int left = fault.random.nextInt(2, 9); left > 0; left--) {
+                double seconds = fault.random.nextDouble(longest / 2, longest);
+                fault.cluster.freeze(victim, false, seconds);
+                fault.cluster.sleep(seconds + fault.random.nextDouble(0.1, longest));
+            }
+        });
+    }
+
+    /** The workloads ask whether their process is affected. */
+    static void misbehave(Injection fault, Disturbance.Cause cause, String description) {
+        fault.victim().ifPresent(victim -> fault.cluster.begin(cause, Topology.hosts(List.of(victim)), "on " + victim + ", " + description, fault.seconds));
+    }
+}

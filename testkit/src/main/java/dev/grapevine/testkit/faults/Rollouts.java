@@ -1,0 +1,121 @@
+package dev.grapevine.testkit.faults;
+
+import dev.grapevine.RingOptions;
+import dev.grapevine.testkit.history.Disturbance;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup.Option;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Pods that are replaced on purpose, as the controllers of Deployments and StatefulSets do it. */
+final class Rollouts {
+    /** After so long, a rollout goes on although its new pod is not ready. */
+    private static final double PROGRESS_DEADLINE = 120;
+
+    private static final int MAX_CHURN = 120;
+
+    private Rollouts() {}
+
+    /** Replaces every member, unless a rollout is under way. */
+    static void roll(Injection fault) {
+        if (fault.cluster.isRollingOut) return;
+        fault.cluster.isRollingOut = true;
+        replaceAll(fault, fault.cluster.unclaimed());
+        fault.cluster.isRollingOut = false;
+    }
+
+    static void changeSettings(Injection fault) {
+        Revision old = fault.cluster.revision;
+        RingOptions options = switch (fault.random.nextInt(3)) {
+            case 0 -> old.ringOptions().withLeaseTime(Duration.ofSeconds(fault.pick(List.of(2, 3, 5))));
+            case 1 -> old.resized(Math.max(1, old.ringOptions().expectedMembers().orElseThrow() + fault.pick(List.of(-1, 1, 2))));
+            default -> old.ringOptions();
+        };
+        change(fault, old.next(options, false), "a rollout changes the application's settings, to " + options);
+    }
+
+    static void addArbiter(Injection fault) {
+        Revision old = fault.cluster.revision;
+        if (!old.hasArbiter()) change(fault, old.next(old.ringOptions(), true), "a rollout adds the arbiter");
+    }
+
+    private static void change(Injection fault, Revision next, String description) {
+        Cluster cluster = fault.cluster;
+        if (cluster.isRollingOut) return;
+        cluster.isRollingOut = true;
+        cluster.revision = next;
+        Disturbance rollout = cluster.begin(Cause.ROLLOUT, Topology.all(), description, History.NEVER);
+        Predicate<Instance> isOld = instance -> instance.pod().revision() < next.number();
+        replaceAll(fault, cluster.unclaimed().stream().filter(isOld).toList());
+        cluster.await(() -> cluster.history.running().stream().noneMatch(isOld), History.NEVER); // those that other steps end
+        cluster.end(rollout);
+        cluster.isRollingOut = false;
+    }
+
+    /** A StatefulSet restarts one pod at a time. A Deployment starts some new pods, and stops old ones when these are ready. */
+    private static void replaceAll(Injection fault, List<Instance> old) {
+        Cluster cluster = fault.cluster;
+        boolean isInPlace = fault.oneIn(cluster.setup.has(Option.DISKS) ? 2 : 4);
+        int surge = isInPlace || fault.random.nextBoolean() ? 1 : fault.random.nextInt(1, 7);
+        double pause = fault.random.nextBoolean() ? 0 : Math.min(30, fault.seconds / Math.max(1, old.size()));
+        for (int first = 0; first < old.size(); first += surge) {
+            cluster.inParallel(old.subList(first, Math.min(first + surge, old.size())), instance -> replace(fault, instance, isInPlace));
+            cluster.sleep(pause);
+        }
+    }
+
+    private static Instance replace(Injection fault, Instance old, boolean isInPlace) {
+        Cluster cluster = fault.cluster;
+        if (isInPlace) return awaitReady(cluster, ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true));
+        if (!cluster.claim(old)) return old;
+        Instance fresh = awaitReady(cluster, cluster.replace(old, fault.random));
+        cluster.lastCalls(old, fault.random);
+        cluster.stop(old);
+        return fresh;
+    }
+
+    private static Instance awaitReady(Cluster cluster, Instance fresh) {
+        cluster.await(() -> fresh.isReady() || !fresh.isRunning(), PROGRESS_DEADLINE);
+        return fresh;
+    }
+
+    /** Replaces one pod again and again, so that many processes start and end while other faults last. */
+    static void churn(Injection fault) {
+        fault.victim().ifPresent(victim -> {
+            int count = Math.clamp((long) (fault.seconds / 2), 3, MAX_CHURN);
+            boolean isInPlace = fault.random.nextBoolean();
+            double end = fault.cluster.history.now() + Math.max(30, 2 * fault.seconds);
+            Instance current = victim;
+            for (int i = 0; i < count && fault.cluster.history.now() < end; i++) {
+                current = replace(fault, current, isInPlace);
+                fault.cluster.sleep(Math.min(15, fault.seconds / count));
+            }
+        });
+    }
+
+    static void rollOutDefect(Injection fault) {
+        List<Revision.Defect> defects = new ArrayList<>(List.of(Revision.Defect.WRONG_KEY, Revision.Defect.BLOCKED_PORT, Revision.Defect.WRONG_RING_SIZE));
+        if (fault.cluster.revision.hasArbiter()) defects.add(Revision.Defect.OTHER_ARBITER);
+        tryDefect(fault, fault.pick(defects));
+    }
+
+    /** Starts one pod with a defect, and rolls it back after the step's duration. */
+    static void tryDefect(Injection fault, Revision.Defect defect) {
+        Cluster cluster = fault.cluster;
+        Instance bad = cluster.add(cluster.newIdentity(true), cluster.revision.with(defect), fault.random);
+        cluster.claim(bad);
+        Cause cause = switch (defect) {
+            case WRONG_KEY -> Cause.CREDENTIALS;
+            case BLOCKED_PORT -> Cause.PARTITION;
+            default -> Cause.MISCONFIGURATION;
+        };
+        Disturbance rollout = cluster.begin(cause, bad, "has the defect " + Plan.label(defect), History.NEVER);
+        cluster.sleep(fault.seconds);
+        cluster.stop(bad);
+        cluster.end(rollout);
+    }
+}

@@ -1,0 +1,58 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.NodeHealth;
+import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Lifecycle;
+import java.util.List;
+
+/** Finds the moments at which the documentation allows members to go on without the data of earlier ones. */
+final class ColdStarts {
+    /** A slow clock stretches a timeout, and a fast one shortens it. */
+    private static final double CLOCK_RATE = 0.9;
+
+    private ColdStarts() {}
+
+    /** Returns whether a process became ready by a cold start after this time. */
+    static boolean happenedAfter(History history, double from) {
+        return history.events(Lifecycle.Ready.class).stream().anyMatch(ready -> ready.at() >= from && isCold(history, ready));
+    }
+
+    /** Returns whether members that started cold may have vouched for others at some time of a period. */
+    static boolean affected(History history, double from, double to) {
+        double since = history.lastHealthy(from);
+        return history.events(Lifecycle.Ready.class).stream()
+                .anyMatch(ready -> ready.at() >= since && ready.at() <= to && isCold(history, ready) && !isFirst(history, ready));
+    }
+
+    private static boolean isFirst(History history, Event<Lifecycle.Ready> ready) {
+        return history.events(Lifecycle.Ready.class).getFirst().equals(ready);
+    }
+
+    private static boolean isCold(History history, Event<Lifecycle.Ready> ready) {
+        Instance self = ready.instance();
+        double at = ready.at();
+        List<Instance> others = history.instances().stream()
+                .filter(other -> other != self && other.startedAt() <= at && other.stoppedAt() >= at)
+                .toList();
+        if (others.stream().noneMatch(other -> other.readyAt() < at)) return true;
+        List<Instance> peers = others.stream().filter(other -> ready.fact().peers().contains(other.name())).toList();
+        if (peers.stream().anyMatch(peer -> peer.readyAt() < at)) return false;
+        double since = peers.stream().mapToDouble(Instance::startedAt).reduce(self.startedAt(), Math::min);
+        return history.setup().hasSeedProvider()
+                ? history.had(since, at, Cause.UNLISTED_PODS)
+                : at - since >= CLOCK_RATE * history.setup().coldStartTimeout();
+    }
+
+    /** Returns whether a member has reported that it dropped state which was older than the history of its peers. */
+    static boolean wasSetAside(History history) {
+        return history.events(MemberWorkload.Alarms.class).stream().anyMatch(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE));
+    }
+
+    static boolean excusesSetAside(History history, Checks checks) {
+        return Excuse.SET_ASIDE.applies(checks, wasSetAside(history));
+    }
+}

@@ -1,0 +1,26 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.testkit.faults.Plan;
+import dev.grapevine.testkit.history.Checks;
+
+/** The exceptions to the guarantees. Each is one sentence of {@code docs/reference/guarantees.md}, under its name. */
+enum Excuse {
+    COLD_START,
+    EARLIER_NEWCOMER,
+    FAILED_HOLDERS,
+    SET_ASIDE,
+    LOST_MAJORITY,
+    SILENT_SEEDS,
+    SECOND_COLD_START,
+    WHOLE_RING_CUT_OFF,
+    HIDDEN_SUSPEND,
+    FORGOTTEN_TOKENS,
+    LOST_JOB_RECORD,
+    CLOCK_SET_BACK,
+    OWN_FLOOD;
+
+    /** Counts a use of this excuse if it applies, and returns whether it does. */
+    boolean applies(Checks checks, boolean condition) {
+        return checks.excuse(Plan.label(this), condition);
+    }
+}

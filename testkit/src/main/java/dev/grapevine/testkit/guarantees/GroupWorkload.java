@@ -1,0 +1,62 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.coordination.Coordination;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup;
+import dev.grapevine.testkit.history.Workload;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Opens the group of the locks, jobs and rate limits. Each member stands for election, and holds a lock of its own. */
+final class GroupWorkload implements Workload {
+    private static final String GROUP = "shop";
+    static final String RING = "grapevine/group/" + GROUP;
+    static final String LEADER = LockWorkload.PREFIX + "leader";
+
+    /** The lock of each process, which it holds for as long as its lease in the group lasts. */
+    static final String SESSION = "session/";
+
+    private final Claims claims = new Claims();
+    private final RingWatch watch = new RingWatch();
+
+    static boolean isNeeded(Setup setup) {
+        return Stream.of("locks", "jobs", "rate-limits").anyMatch(setup.workloads()::contains);
+    }
+
+    static Coordination group(Instance instance) {
+        return Coordination.open(instance.node(), GROUP, instance.pod().ringOptions());
+    }
+
+    @Override
+    public void start(Instance instance) {
+        if (!instance.pod().isParticipant()) return;
+        for (String lock : List.of(LEADER, SESSION + instance.id()))
+            group(instance).lock(lock).onElected(term -> {
+                Claims.Claim claim = claims.add(instance, lock, term);
+                term.onLost(() -> claims.remove(claim));
+            });
+    }
+
+    @Override
+    public void step(Instance instance) {}
+
+    @Override
+    public void sample(Instance instance) {
+        if (!instance.pod().isParticipant()) return;
+        claims.sample(instance);
+        if (instance.isAwake()) watch.sample(instance, instance.node().ring(RING, instance.pod().ringOptions()));
+    }
+
+    /** Returns the periods in which each process had a lease in the group. */
+    static List<Tenure> sessions(History history) {
+        return Tenure.byResource(history, SESSION).values().stream().flatMap(List::stream).toList();
+    }
+
+    /** Returns whether the cluster was healthy for a period, and every participant had its lease all the while. */
+    static boolean isAvailable(History history, List<Tenure> sessions, double from, double to) {
+        if (!history.isHealthy(from, to)) return false;
+        long leased = sessions.stream().filter(session -> session.from <= from && session.to >= to).count();
+        return leased > 0 && leased == Quorums.participants(history, to).size();
+    }
+}

@@ -1,0 +1,196 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.NodeHealth.Feature;
+import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.RpcException;
+import dev.grapevine.testkit.faults.Run;
+import dev.grapevine.testkit.guarantees.MemberWorkload.Alarms;
+import dev.grapevine.testkit.guarantees.MemberWorkload.FinalHealth;
+import dev.grapevine.testkit.guarantees.MemberWorkload.Reason;
+import dev.grapevine.testkit.history.Call;
+import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Lifecycle;
+import dev.grapevine.testkit.history.Period;
+import dev.grapevine.testkit.history.Setup;
+import dev.grapevine.testkit.history.Setup.Option;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Health as a detector: it reports what fails, and nothing else. */
+final class HealthInvariants {
+    private static final double DETECTION = 30;
+    private static final double ISOLATION = 17;
+    private static final double MAX_PAUSE = 5; // between two calls of one series
+
+    /** Health tells of a fault for 40 s, and it may come to light 30 s late. */
+    private static final double AFTERMATH = 80;
+
+    /** What a ring that has stopped takes with it. */
+    private static final Set<Kind> WITHOUT_RING =
+            EnumSet.of(Kind.RING_UNAVAILABLE, Kind.JOB_OVERDUE, Kind.RATE_LIMIT_FAILING, Kind.RPC_FAILING, Kind.OPERATION_FAILING);
+
+    static final List<Invariant> ALL = List.of(
+            Guarantees.timed("failures-are-reported", HealthInvariants::failuresAreReported),
+            new Invariant("health-is-true", HealthInvariants::healthIsTrue),
+            Guarantees.timed("no-false-alarm", HealthInvariants::noFalseAlarm),
+            Guarantees.timed("detours-are-visible", HealthInvariants::detoursAreVisible),
+            Guarantees.timed("isolation-is-visible", HealthInvariants::isolationIsVisible));
+
+    private record Series(Instance caller, Object target) {}
+
+    private HealthInvariants() {}
+
+    private static void failuresAreReported(History history, Checks checks) {
+        check(history, checks, LedgerWorkload.Await.class, LedgerWorkload.Await::reach, Set.of(Feature.STATE));
+        check(history, checks, LedgerWorkload.Flush.class, flush -> "", Set.of(Feature.DISK));
+        check(history, checks, Lifecycle.InitialSync.class, sync -> "", Set.of(Feature.STATE));
+        check(history, checks, TopicWorkload.AwaitReceipts.class, wait -> "", Set.of(Feature.TOPICS));
+        check(history, checks, RpcWorkload.Ask.class, RpcWorkload.Ask::member, Set.of(Feature.RPC));
+        check(history, checks, RpcWorkload.AskOwner.class, RpcWorkload.AskOwner::ring, Set.of(Feature.RPC, Feature.RINGS));
+        List<RingInvariants.Owned> keys = new ArrayList<>(RingInvariants.leased(history));
+        keys.addAll(RingInvariants.keys(history, RingWorkload.OPEN));
+        for (RingInvariants.Owned key : keys)
+            for (Period gap : Tenure.gaps(key.tenures(), history.now()))
+                for (double next = gap.from() + DETECTION; next + 1 < Math.min(gap.to(), gap.from() + 10 * DETECTION); next += DETECTION) {
+                    double at = next;
+                    if (Quorums.participants(history, at).stream().anyMatch(instance -> instance.wasAwake(at - DETECTION, at + lag(at - gap.from()))))
+                        checks.require(isReported(history, Set.of(Feature.RINGS, Feature.COORDINATION), at), at, key.resource(),
+                                () -> key.resource() + " has had no owner for 30 s, and nobody reports that");
+                }
+    }
+
+    /** Judges each call that ends a series of failures of 30 s, unless a success follows before the next sample. */
+    private static <T> void check(History history, Checks checks, Class<T> type, Function<T, Object> target, Set<Feature> features) {
+        Map<Series, List<Call<T>>> all = new LinkedHashMap<>();
+        for (Call<T> call : history.calls(type)) all.computeIfAbsent(new Series(call.caller(), target.apply(call.operation())), series -> new ArrayList<>()).add(call);
+        for (List<Call<T>> calls : all.values()) {
+            double since = 0;
+            double until = -History.NEVER;
+            double checkedAt = -History.NEVER;
+            for (Call<T> call : calls) {
+                if (call.failure().filter(failure -> !failure.reason().equals(RpcException.Reason.FAILED.name())).isEmpty()) continue;
+                if (call.invokedAt() > until + MAX_PAUSE) since = call.invokedAt();
+                until = Math.max(until, call.endedAt());
+                double from = call.endedAt() - DETECTION;
+                double to = call.endedAt() + lag(call.endedAt() - since);
+                if (since > from || call.endedAt() < checkedAt + MAX_PAUSE || to >= history.now() || !call.caller().wasAwake(from, to)) continue;
+                checkedAt = call.endedAt();
+                if (calls.stream().noneMatch(other -> other.succeeded() && other.endedAt() >= from && other.endedAt() <= to))
+                    checks.require(isReported(history, features, call.endedAt()), call.endedAt(), call.caller().toString(),
+                            () -> "for 30 s such calls have failed, and nobody reports " + features.stream().sorted().toList() + ": " + call);
+            }
+        }
+    }
+
+    /** Returns how long the next sample may take, so long after the last change. */
+    private static double lag(double seconds) {
+        return 1 + seconds / 50;
+    }
+
+    /** Looks at the samples just before and after a time. */
+    static boolean isReported(History history, Set<Feature> features, double at) {
+        double changedAt = history.disturbances(0, at).stream().mapToDouble(fault -> fault.to() <= at ? fault.to() : fault.from()).max().orElse(0);
+        double until = at + lag(at - changedAt);
+        Map<Instance, Boolean> reports = new HashMap<>();
+        for (Event<Alarms> alarms : history.events(Alarms.class)) {
+            if (alarms.at() > until) break;
+            if (alarms.instance().endedAt() < at) continue;
+            boolean names = alarms.fact().kinds().stream().anyMatch(kind -> features.contains(kind.feature()));
+            if (alarms.at() <= at || names) reports.put(alarms.instance(), names);
+        }
+        return reports.containsValue(true);
+    }
+
+    private static void healthIsTrue(History history, Checks checks) {
+        for (Event<FinalHealth> report : Values.finalReads(history, FinalHealth.class)) {
+            Optional<Reason> untrue = report.fact().reasons().stream().filter(reason -> !isTrue(history, report, reason)).findFirst();
+            checks.require(untrue.isEmpty(), report.at(), report.instance().toString(),
+                    () -> report.instance() + " reports " + untrue.orElseThrow().kind() + ": " + untrue.orElseThrow().message());
+        }
+    }
+
+    private static boolean isTrue(History history, Event<FinalHealth> report, Reason reason) {
+        List<Instance> peers = history.running().stream().filter(peer -> peer != report.instance()).toList();
+        // Whether the ring may have stopped is for every-key-owned to judge.
+        if (WITHOUT_RING.contains(reason.kind())
+                && RingInvariants.leased(history).stream().anyMatch(key -> !Tenure.isHeld(key.tenures(), report.at() - History.SETTLING, owner -> true))) return true;
+        if (reason.kind() == Kind.NOT_JOINED) return peers.isEmpty() && !history.setup().hasSeedProvider(); // its fixed seeds are gone
+        if (reason.kind() == Kind.JOB_FAILING) return history.had(0, report.at(), Cause.THROWING_CODE) && reason.affected().equals(List.of(JobWorkload.NIGHTLY));
+        if (reason.kind() == Kind.QUORUM_LOST || reason.affected().equals(List.of("replicatedToQuorum"))) return report.fact().failedMembers() > peers.size();
+        List<String> affected = peers.stream().filter(peer -> hasDefect(history, reason.kind(), report.instance(), peer)).map(Instance::name).toList();
+        return !reason.affected().isEmpty() && affected.containsAll(reason.affected());
+    }
+
+    /** Looks at processes that have been healthy, at times when there have only been graceful starts and stops. */
+    private static void noFalseAlarm(History history, Checks checks) {
+        if (history.setup().has(Option.BURSTS) || history.setup().has(Option.LARGE_STATE)) return;
+        Set<Instance> started = new HashSet<>();
+        for (Event<Alarms> alarms : history.events(Alarms.class)) {
+            Instance instance = alarms.instance();
+            double at = alarms.at();
+            List<Kind> kinds = alarms.fact().kinds().stream().filter(kind -> kind.feature() != Feature.NETWORK).toList();
+            if (kinds.isEmpty() && instance.isReady() && instance.readyAt() <= at) started.add(instance);
+            boolean isOrdinary = started.contains(instance)
+                    && at < instance.stoppedAt()
+                    && history.lastHealthy(at) > 0
+                    && history.disturbances(0, at).stream().allMatch(fault -> fault.cause() == Cause.START || fault.cause() == Cause.LEAVE || history.setup().hasSeedProvider() && fault.to() < at - AFTERMATH)
+                    && Quorums.hasArbiter(history, at)
+                    && !ColdStarts.affected(history, at - AFTERMATH, at);
+            if (isOrdinary) checks.require(kinds.isEmpty(), at, instance.toString(), () -> instance + " reports " + kinds + ": " + alarms.fact().messages());
+        }
+    }
+
+    private static void detoursAreVisible(History history, Checks checks) {
+        if (history.running().size() > 10) return;
+        for (Event<FinalHealth> report : Values.finalReads(history, FinalHealth.class))
+            for (Kind kind : List.of(Kind.UDP_BLOCKED, Kind.RELAYED))
+                for (Instance peer : history.running()) {
+                    if (peer == report.instance() || !hasDefect(history, kind, report.instance(), peer)) continue;
+                    boolean isNamed = report.fact().reasons().stream().anyMatch(reason -> reason.kind() == kind && reason.affected().contains(peer.name()));
+                    checks.require(isNamed, report.at(), report.instance().toString(), () -> kind + " of " + report.instance() + " does not name " + peer.name());
+                }
+    }
+
+    /** Returns whether the path between two processes has this defect for good. */
+    private static boolean hasDefect(History history, Kind kind, Instance one, Instance other) {
+        Setup setup = history.setup();
+        Predicate<Option> has = defect -> setup.affects(defect, one.pod().host()) || setup.affects(defect, other.pod().host());
+        boolean usesUdp = !setup.has(Option.TCP_ONLY);
+        boolean isCut = history.events(Run.Disconnected.class).stream().anyMatch(cut -> cut.instance() == one && cut.fact().peer().equals(other.name()));
+        return switch (kind) {
+            case RELAYED -> isCut;
+            case UDP_BLOCKED -> usesUdp && (isCut || has.test(Option.UDP_DROPPED));
+            case TCP_BLOCKED -> isCut || has.test(Option.TCP_DROPPED) || has.test(Option.TCP_REJECTED);
+            case MTU_REDUCED -> usesUdp && has.test(Option.SMALL_MTU);
+            default -> false;
+        };
+    }
+
+    private static void isolationIsVisible(History history, Checks checks) {
+        for (Disturbance partition : history.disturbances(Cause.PARTITION)) {
+            double at = partition.from() + ISOLATION + 1;
+            List<Instance> running = history.instances().stream().filter(instance -> instance.wasAwake(partition.from(), at)).toList();
+            List<Instance> side = running.stream().filter(partition::hits).toList();
+            if (partition.to() < at || side.size() != 1 || running.size() < 2 || !history.isAlone(partition, ISOLATION + 1)) continue;
+            history.events(Alarms.class).stream()
+                    .filter(alarms -> alarms.instance() == side.getFirst() && alarms.at() <= at)
+                    .reduce((earlier, later) -> later)
+                    .ifPresent(last -> checks.require(!last.fact().isCurrent(), at, side.getFirst().toString(), () -> side.getFirst() + " claims to be current"));
+        }
+    }
+}

@@ -1,0 +1,166 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.NodeHealth;
+import dev.grapevine.testkit.guarantees.JobWorkload.Begins;
+import dev.grapevine.testkit.guarantees.JobWorkload.Ends;
+import dev.grapevine.testkit.guarantees.JobWorkload.Outcome;
+import dev.grapevine.testkit.history.Call;
+import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Lifecycle;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Scheduled jobs. */
+final class JobInvariants {
+    /** What a violation says of a run that has neither returned nor thrown. */
+    static final String LOST = "was lost";
+
+    private static final long MAX_CLOCK_STEP_MILLIS = Duration.ofHours(3).toMillis();
+
+    /** The longest backoff, and some runs before it. */
+    private static final double RETRY_SECONDS = 30;
+
+    private static final int ATTEMPTS_ON_ONE_MEMBER = 3;
+
+    static final List<Invariant> ALL = List.of(
+            new Invariant("occurrence-starts-once", JobInvariants::occurrenceStartsOnce),
+            new Invariant("occurrences-run", JobInvariants::occurrencesRun),
+            new Invariant("retries-finish", JobInvariants::retriesFinish),
+            new Invariant("paused-job-stays-paused", JobInvariants::pausedJobStaysPaused),
+            new Invariant("run-is-done-or-reported", JobInvariants::runIsDoneOrReported),
+            new Invariant("retry-goes-elsewhere", JobInvariants::retryGoesElsewhere));
+
+    private JobInvariants() {}
+
+    private static List<Event<Begins>> runs(History history, String job) {
+        return history.events(Begins.class).stream().filter(run -> run.fact().job().equals(job)).toList();
+    }
+
+    /** Returns how each run of a job has ended, by process and token. A run whose process was killed has no end. */
+    private static Map<List<Object>, Event<Ends>> ends(History history, String job) {
+        Map<List<Object>, Event<Ends>> ends = new HashMap<>();
+        for (Event<Ends> end : history.events(Ends.class)) if (end.fact().job().equals(job)) ends.put(List.of(end.instance(), end.fact().token()), end);
+        return ends;
+    }
+
+    private static Outcome outcome(Map<List<Object>, Event<Ends>> ends, Event<Begins> run) {
+        Event<Ends> end = ends.get(List.of(run.instance(), run.fact().token()));
+        return end == null ? Outcome.CANCELLED : end.fact().outcome();
+    }
+
+    /** Returns whether, at some time of a period, every member that had a lease until then had lost it or ended. */
+    static boolean mayHaveLostRecord(History history, double from, double to) {
+        List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
+        sessions.sort(Comparator.comparingDouble(session -> session.from));
+        return Tenure.gaps(sessions, history.now()).stream().anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to));
+    }
+
+    /** Returns whether the group has gone on although the last members with a lease had all ended. */
+    private static boolean haveAllWitnessesEnded(History history, double from, double to) {
+        List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
+        sessions.sort(Comparator.comparingDouble(session -> session.from));
+        return Tenure.gaps(sessions, history.now()).stream()
+                .anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to)
+                        && sessions.stream().filter(session -> session.to == gap.from()).allMatch(session -> session.owner.stoppedAt() <= gap.to()));
+    }
+
+    private static boolean wasSetBack(History history, double until) {
+        return history.events(Lifecycle.ClockJumped.class).stream()
+                .anyMatch(jump -> jump.at() <= until && Math.abs(jump.fact().fromMillis() - jump.fact().toMillis()) > MAX_CLOCK_STEP_MILLIS);
+    }
+
+    private static void occurrenceStartsOnce(History history, Checks checks) {
+        Map<Long, Event<Begins>> started = new HashMap<>();
+        for (Event<Begins> run : runs(history, JobWorkload.ONCE)) {
+            Event<Begins> before = started.put(run.fact().scheduledMillis(), run);
+            checks.require(
+                    before == null
+                            || Excuse.LOST_JOB_RECORD.applies(checks, haveAllWitnessesEnded(history, before.at(), run.at()))
+                            || Excuse.CLOCK_SET_BACK.applies(checks, wasSetBack(history, run.at()))
+                            || Quorums.excusesTwoOwners(history, checks, run.at()),
+                    run.at(), "scheduledMillis=" + run.fact().scheduledMillis(),
+                    () -> run.instance() + " starts the occurrence of " + Instant.ofEpochMilli(run.fact().scheduledMillis()) + " again");
+        }
+    }
+
+    private static void occurrencesRun(History history, Checks checks) {
+        List<Tenure> sessions = GroupWorkload.sessions(history);
+        List<Event<Begins>> runs = runs(history, JobWorkload.ONCE);
+        if (!history.setup().workloads().contains("jobs") || history.had(0, history.now(), Cause.CLOCK)) return;
+        for (int i = 0; i <= runs.size(); i++) {
+            double from = i == 0 ? 0 : runs.get(i - 1).at();
+            double to = i == runs.size() ? history.now() : runs.get(i).at();
+            double since = to - 3 * JobWorkload.PERIOD;
+            if (GroupWorkload.isAvailable(history, sessions, Math.max(since, 0), to))
+                checks.require(from >= since, to, JobWorkload.ONCE, () -> "the job has not run since " + from + " s");
+        }
+    }
+
+    private static void retriesFinish(History history, Checks checks) {
+        List<Event<Begins>> runs = runs(history, JobWorkload.RETRIED);
+        Map<List<Object>, Event<Ends>> ends = ends(history, JobWorkload.RETRIED);
+        double end = history.now();
+        if (history.had(0, end, Cause.CLOCK) || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end)) return;
+        Set<Long> done = runs.stream().filter(run -> outcome(ends, run) == Outcome.DONE).map(run -> run.fact().scheduledMillis()).collect(Collectors.toSet());
+        for (Event<Begins> run : runs)
+            if (run.at() < end - RETRY_SECONDS)
+                checks.require(
+                        done.contains(run.fact().scheduledMillis())
+                                || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, run.at(), end))
+                                || Quorums.excusesTwoOwners(history, checks, run.at()),
+                        run.at(), "scheduledMillis=" + run.fact().scheduledMillis(), () -> "no attempt has finished " + run.fact());
+    }
+
+    private static void pausedJobStaysPaused(History history, Checks checks) {
+        for (Call<JobWorkload.Pause> pause : history.calls(JobWorkload.Pause.class)) {
+            if (!pause.succeeded()) continue;
+            // A run that is starting goes on, also after its process was frozen.
+            List<Event<Begins>> later = runs(history, JobWorkload.PAUSED).stream().filter(run -> run.at() > pause.endedAt()).skip(1).toList();
+            double at = later.isEmpty() ? history.now() : later.getFirst().at();
+            checks.require(
+                    later.isEmpty()
+                            || Excuse.LOST_JOB_RECORD.applies(checks, !Quorums.hasArbiter(history, at) && mayHaveLostRecord(history, pause.endedAt(), at))
+                            || Quorums.excusesTwoOwners(history, checks, at),
+                    at, JobWorkload.PAUSED, () -> "the job runs, although " + pause);
+        }
+    }
+
+    private static void runIsDoneOrReported(History history, Checks checks) {
+        List<Event<Begins>> runs = runs(history, JobWorkload.NIGHTLY);
+        double end = history.now();
+        if (runs.isEmpty() || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end)) return;
+        Event<Begins> last = runs.getLast();
+        Outcome outcome = outcome(ends(history, JobWorkload.NIGHTLY), last);
+        if (last.at() < end - History.EVENTUALLY)
+            checks.require(outcome == Outcome.DONE || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end), end, JobWorkload.NIGHTLY,
+                    () -> "the last run, on " + last.instance() + ", " + (outcome == Outcome.THREW ? "has thrown" : LOST) + ", and nobody reports that");
+    }
+
+    private static void retryGoesElsewhere(History history, Checks checks) {
+        List<Tenure> sessions = GroupWorkload.sessions(history);
+        Map<List<Object>, Event<Ends>> ends = ends(history, JobWorkload.RETRIED);
+        Map<Long, List<Event<Begins>>> attempts = new TreeMap<>();
+        for (Event<Begins> run : runs(history, JobWorkload.RETRIED)) attempts.computeIfAbsent(run.fact().scheduledMillis(), millis -> new ArrayList<>()).add(run);
+        for (List<Event<Begins>> runs : attempts.values()) {
+            Event<Begins> first = runs.getFirst();
+            List<Event<Begins>> early = runs.subList(0, Math.min(runs.size(), ATTEMPTS_ON_ONE_MEMBER));
+            double at = early.getLast().at();
+            boolean hasOther = sessions.stream().anyMatch(session -> session.owner != first.instance() && session.from <= first.at() && session.to > at);
+            if (outcome(ends, first) == Outcome.THREW && hasOther)
+                checks.require(early.size() < ATTEMPTS_ON_ONE_MEMBER || early.stream().anyMatch(run -> run.instance() != first.instance()),
+                        first.at(), "scheduledMillis=" + first.fact().scheduledMillis(), () -> "three attempts in a row go to " + first.instance() + ", on which the job throws");
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.coordination.JobOptions;
+import dev.grapevine.coordination.Schedule;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Workload;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.OptionalLong;
+
+/** Schedules four jobs: one without retries, one with, one that is paused, and a long one that runs only when it is triggered. */
+@SuppressWarnings("FutureReturnValueIgnored") // the history has each outcome
+final class JobWorkload implements Workload {
+    static final String PREFIX = "job/";
+    static final String ONCE = PREFIX + "once";
+    static final String RETRIED = PREFIX + "retried";
+    static final String PAUSED = PREFIX + "paused";
+    static final String NIGHTLY = PREFIX + "nightly";
+    static final int PERIOD = 5;
+
+    record Begins(String job, long scheduledMillis, int attempt, long token) {}
+
+    enum Outcome {
+        DONE,
+        THREW,
+        CANCELLED
+    }
+
+    record Ends(String job, long token, Outcome outcome) {}
+
+    record Pause() {}
+
+    record Trigger() {}
+
+    private final Claims claims = new Claims();
+    private boolean hasPaused;
+    private double nextTriggerAt;
+
+    @Override
+    public void start(Instance instance) {
+        if (!instance.pod().isParticipant()) return;
+        Duration period = Duration.ofSeconds(PERIOD);
+        schedule(instance, ONCE, Schedule.fixedRate(period), JobOptions.DEFAULT, 1);
+        schedule(instance, RETRIED, Schedule.fixedRate(period.multipliedBy(2)), JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)), 1);
+        schedule(instance, PAUSED, Schedule.fixedRate(period), JobOptions.DEFAULT, 0);
+        schedule(instance, NIGHTLY, Schedule.cron("0 0 29 2 *", ZoneOffset.UTC), JobOptions.DEFAULT, 30);
+    }
+
+    private void schedule(Instance instance, String job, Schedule schedule, JobOptions options, double longestSeconds) {
+        GroupWorkload.group(instance).jobs().schedule(job, schedule, options, run -> {
+            instance.record(new Begins(job, run.scheduledTime().toEpochMilli(), run.attempt(), run.fencingToken()));
+            Claims.Claim claim = claims.add(instance, job, () -> run.isCancelled() ? OptionalLong.empty() : OptionalLong.of(run.fencingToken()));
+            Outcome outcome = Outcome.THREW;
+            try {
+                RpcWorkload.misbehave(instance);
+                double seconds = longestSeconds * instance.random().nextDouble();
+                if (seconds > 0.5) instance.sleep(seconds);
+                outcome = Outcome.DONE;
+            } finally {
+                claims.remove(claim);
+                instance.record(new Ends(job, run.fencingToken(), run.isCancelled() ? Outcome.CANCELLED : outcome));
+            }
+        });
+    }
+
+    @Override
+    public void step(Instance instance) {
+        if (!instance.pod().isParticipant() || !instance.isReady()) return;
+        History history = instance.history();
+        if (!hasPaused && !history.events(Begins.class).isEmpty()) {
+            hasPaused = true;
+            instance.call(new Pause(), () -> GroupWorkload.group(instance).jobs().pause(PAUSED));
+        }
+        // Rarely, so that a run which is lost is often the last one.
+        if (hasPaused && history.now() >= nextTriggerAt) {
+            nextTriggerAt = history.now() + instance.random().nextDouble(30, 300);
+            instance.call(new Trigger(), () -> GroupWorkload.group(instance).jobs().trigger(NIGHTLY));
+        }
+    }
+
+    @Override
+    public void sample(Instance instance) {
+        claims.sample(instance);
+    }
+}

@@ -1,0 +1,90 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.core.Limit;
+import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Setup.Option;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+
+/**
+ * A bug that is not fixed yet. The checker counts its violations, and goes on. Each is known by the invariants that it
+ * violates and by the situation in which it does, so that any other violation of those invariants still fails a search.
+ */
+public record KnownFault(String name, Set<String> invariants, BiPredicate<History, Checks.Violation> situation) {
+    private static final Set<String> EXCLUSION =
+            Set.of("single-owner", "token-grows", "mutual-exclusion", "occurrence-starts-once", "limit-holds", "paused-job-stays-paused");
+
+    /** In the order in which they are tried. {@code docs/reference/guarantees.md} has a sentence for each. */
+    public static final List<KnownFault> ALL = List.of(
+            new KnownFault("slow-arbiter-stalls-takeover", Set.of("arbiter-restores-owners"), during(Cause.SLOW_ARBITER)),
+            new KnownFault("stuck-pods-stall-takeover", Set.of("arbiter-restores-owners"), during(Cause.STUCK_PODS)),
+            new KnownFault("idle-peer-costs-lease", Set.of("others-cost-no-lease"),
+                    (history, violation) -> Quorums.tolerated(history, violation.at()) < 1),
+            new KnownFault("added-arbiter-splits-ring", EXCLUSION, KnownFault::wasArbiterHalfAdded),
+            new KnownFault("other-arbiter-splits-ring", EXCLUSION, recently(Cause.MISCONFIGURATION)),
+            new KnownFault("wrong-size-stops-ring", Set.of("arbiter-restores-owners"), during(Cause.MISCONFIGURATION)),
+            new KnownFault("new-epoch-repeats-occurrence", Set.of("occurrence-starts-once"), KnownFault::wasSeparatedRecently),
+            new KnownFault("full-stop-forgets-jobs", Set.of("paused-job-stays-paused", "run-is-done-or-reported"),
+                    (history, violation) -> JobInvariants.mayHaveLostRecord(history, 0, violation.at())),
+            new KnownFault("lost-run-is-silent", Set.of("run-is-done-or-reported"),
+                    (history, violation) -> violation.message().contains(JobInvariants.LOST)),
+            new KnownFault("retries-stay-on-sick-member", Set.of("retry-goes-elsewhere"), during(Cause.THROWING_CODE)),
+            new KnownFault("abandoned-future-keeps-lock", Set.of("free-lock-is-granted"), earlier(Cause.ABANDONED_FUTURES)),
+            new KnownFault("stuck-lock-is-silent", Set.of("stuck-lock-is-reported"), earlier(Cause.HANGING_CODE)),
+            new KnownFault("lost-lock-closes-silently", Set.of("lost-lock-is-reported"), recently(Cause.PAUSE)),
+            new KnownFault("limiter-fails-wide-open", Set.of("limit-degrades-gradually"),
+                    (history, violation) -> RateLimitInvariants.hasFallenBack(history)),
+            new KnownFault("changed-limit-leaves-debt", Set.of("debt-ends-in-a-period"), earlier(Cause.ROLLOUT)),
+            new KnownFault("fold-drops-counts", Set.of("counted-once", "deleted-counts-stay-deleted"),
+                    (history, violation) -> wasEverSeparated(history) && ended(history) >= history.setup().limit(Limit.COUNTER_RUNS)),
+            new KnownFault("forgotten-delete-is-undone", Set.of("deletes-stay-deleted", "expiry-uncovers-nothing"),
+                    (history, violation) -> wasTakenForGone(history) && history.setup().limits().containsKey(Limit.REMEMBERED_DELETES)),
+            new KnownFault("longer-history-wins", Set.of("replacement-loses-nothing"), (history, violation) -> ColdStarts.wasSetAside(history)),
+            new KnownFault("small-heap-keeps-tombstones", Set.of("tombstones-are-collected"), during(Cause.MISCONFIGURATION)),
+            new KnownFault("shared-clock-expires-values", Set.of("one-machine-expires-nothing"),
+                    (history, violation) -> history.setup().has(Option.SHARED_MACHINES)),
+            new KnownFault("expired-values-fill-quota", Set.of("expiry-frees-quota"),
+                    (history, violation) -> !history.isHealthy(violation.at(), violation.at())));
+
+    /** Returns the known fault that explains a violation of an invariant; empty if it is a new one. */
+    public static Optional<KnownFault> find(String invariant, History history, Checks.Violation violation) {
+        return ALL.stream().filter(known -> known.invariants.contains(invariant) && known.situation.test(history, violation)).findFirst();
+    }
+
+    private static BiPredicate<History, Checks.Violation> during(Cause cause) {
+        return (history, violation) -> history.had(violation.at(), violation.at(), cause);
+    }
+
+    private static BiPredicate<History, Checks.Violation> recently(Cause cause) {
+        return (history, violation) -> history.had(history.lastHealthy(violation.at()), violation.at(), cause);
+    }
+
+    private static BiPredicate<History, Checks.Violation> earlier(Cause cause) {
+        return (history, violation) -> history.had(0, violation.at(), cause);
+    }
+
+    private static boolean wasArbiterHalfAdded(History history, Checks.Violation violation) {
+        return Quorums.recentParticipants(history, violation.at()).map(instance -> instance.pod().hasArbiter()).distinct().count() > 1;
+    }
+
+    private static boolean wasSeparatedRecently(History history, Checks.Violation violation) {
+        return Quorums.wasSeparated(history, history.lastHealthy(violation.at()), violation.at());
+    }
+
+    /** A process that is down is apart from the others too, if its disk returns. */
+    private static boolean wasEverSeparated(History history) {
+        return Quorums.wasSeparated(history, 0, history.now()) || history.setup().has(Option.DISKS);
+    }
+
+    private static boolean wasTakenForGone(History history) {
+        return history.setup().has(Option.DISKS) || history.setup().has(Option.EARLY_REAPING) || history.had(0, history.now(), Cause.UNLISTED_PODS);
+    }
+
+    private static int ended(History history) {
+        return history.instances().size() - history.running().size();
+    }
+}

@@ -1,0 +1,95 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.NodeHealth;
+import dev.grapevine.RejectedException;
+import dev.grapevine.core.Limit;
+import dev.grapevine.testkit.history.Call;
+import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Invariant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Locks and elections. */
+final class LockInvariants {
+    /** Longer than a failover. */
+    private static final double WATCHED = 10;
+
+    /** A hold of so many seconds, for which others wait in vain, is worth an alarm. */
+    private static final double STUCK = 180;
+
+    static final List<Invariant> ALL = List.of(
+            new Invariant("mutual-exclusion", LockInvariants::mutualExclusion),
+            new Invariant("free-lock-is-granted", LockInvariants::freeLockIsGranted),
+            Guarantees.timed("others-cost-no-lease", LockInvariants::othersCostNoLease),
+            new Invariant("lost-lock-is-reported", LockInvariants::lostLockIsReported),
+            new Invariant("stuck-lock-is-reported", LockInvariants::stuckLockIsReported));
+
+    private LockInvariants() {}
+
+    private static void mutualExclusion(History history, Checks checks) {
+        for (String prefix : List.of(LockWorkload.PREFIX, JobWorkload.PREFIX)) {
+            RingInvariants.neverOverlap(history, checks, prefix);
+            RingInvariants.tokensGrow(history, checks, prefix);
+        }
+    }
+
+    private static void freeLockIsGranted(History history, Checks checks) {
+        List<Tenure> sessions = GroupWorkload.sessions(history);
+        for (Call<LockWorkload.Acquire> call : history.calls(LockWorkload.Acquire.class)) {
+            boolean isRejected = call.failure().filter(failure -> failure.is(RejectedException.class)).isPresent() && history.setup().limits().containsKey(Limit.LOCKS_PER_MEMBER);
+            if (call.operation().lock().equals(LockWorkload.QUICK) && !isRejected
+                    && GroupWorkload.isAvailable(history, sessions, call.invokedAt(), call.invokedAt() + call.operation().timeout()))
+                checks.require(call.succeeded(), call.invokedAt(), LockWorkload.QUICK, call::toString);
+        }
+    }
+
+    private static void othersCostNoLease(History history, Checks checks) {
+        List<Tenure> sessions = GroupWorkload.sessions(history);
+        for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE)) {
+            double from = fault.from();
+            if (!history.isAlone(fault, WATCHED) || !GroupWorkload.isAvailable(history, sessions, from, from)) continue;
+            if (!Quorums.hasArbiter(history, from) && Quorums.tolerated(history, from) < 1) continue;
+            for (Tenure session : sessions)
+                if (session.covers(from - 1e-6) && !fault.hits(session.owner))
+                    checks.require(session.to >= from + WATCHED, from, session.resource,
+                            () -> "the healthy " + session.owner + " loses its locks and its runs at " + session.to + " s");
+        }
+    }
+
+    /** A lease that another process has had by the time it is closed was lost. */
+    private static void lostLockIsReported(History history, Checks checks) {
+        Map<String, List<Tenure>> tenures = Tenure.byResource(history, LockWorkload.PREFIX);
+        Set<LockWorkload.ToldLost> told = history.events(LockWorkload.ToldLost.class).stream().map(Event::fact).collect(Collectors.toSet());
+        Map<String, Integer> next = new HashMap<>();
+        Map<String, Long> highest = new HashMap<>();
+        for (Event<LockWorkload.Closed> closed : history.events(LockWorkload.Closed.class)) {
+            String lock = closed.fact().lock();
+            List<Tenure> holds = tenures.getOrDefault(lock, List.of());
+            for (int i = next.getOrDefault(lock, 0); i < holds.size() && holds.get(i).from < closed.at(); next.put(lock, ++i)) highest.put(lock, holds.get(i).token);
+            if (highest.getOrDefault(lock, 0L) > closed.fact().token() && closed.instance().stoppedAt() > closed.at() + 1)
+                checks.require(
+                        told.contains(new LockWorkload.ToldLost(lock, closed.fact().token())) || Quorums.excusesTwoOwners(history, checks, closed.at()),
+                        closed.at(), lock, () -> closed.instance() + " closes " + lock + ", which another has had meanwhile, and is told nothing");
+        }
+    }
+
+    private static void stuckLockIsReported(History history, Checks checks) {
+        List<Call<LockWorkload.Acquire>> calls = history.calls(LockWorkload.Acquire.class);
+        for (List<Tenure> tenures : Tenure.byResource(history, LockWorkload.PREFIX).values())
+            for (Tenure hold : tenures) {
+                double at = hold.from + STUCK;
+                if (hold.resource.equals(GroupWorkload.LEADER)) continue;
+                boolean isStuck = at < Math.min(hold.to, history.now())
+                        && calls.stream().anyMatch(call -> call.operation().lock().equals(hold.resource) && call.failure().isPresent() && call.endedAt() > hold.from && call.endedAt() < at);
+                checks.require(!isStuck || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), at), at, hold.resource,
+                        () -> hold.owner + " has held " + hold.resource + " for three minutes, others wait in vain, and nobody reports that");
+            }
+    }
+}

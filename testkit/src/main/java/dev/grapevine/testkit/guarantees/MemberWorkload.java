@@ -1,0 +1,81 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.NodeHealth;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
+import dev.grapevine.testkit.faults.ForeignPods;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Workload;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Records what each process thinks of the other members and of its own health. It is part of every history. */
+final class MemberWorkload implements Workload {
+    /** The process has learned of another member for the first time. */
+    record Joined() {}
+
+    record DeclaredFailed(String member) {}
+
+    /** Any other change of another member, for the reader of a timeline. */
+    record Sees(String member, MembershipEvent.Kind change) {}
+
+    /** The generation under which the process lists itself. */
+    record Generation(long generation) {}
+
+    /** What its health reports; recorded when the kinds change. */
+    record Alarms(List<NodeHealth.Kind> kinds, boolean isCurrent, List<String> messages) {}
+
+    record Reason(NodeHealth.Kind kind, List<String> affected, String message) {}
+
+    record FinalHealth(List<Reason> reasons, long failedMembers) {}
+
+    private final Set<Instance> joined = new HashSet<>();
+    private final Map<Instance, Long> generations = new HashMap<>();
+    private final Map<Instance, List<NodeHealth.Kind>> alarms = new HashMap<>();
+
+    @Override
+    public void start(Instance instance) {
+        instance.node().onMember(change -> {
+            String name = change.member().name();
+            if (name.equals(instance.name())) return;
+            if (name.startsWith(ForeignPods.PREFIX)) instance.record(new ForeignPods.Merged(instance + " has heard of " + name));
+            if (joined.add(instance)) instance.record(new Joined());
+            instance.record(change.kind() == MembershipEvent.Kind.FAILED ? new DeclaredFailed(name) : new Sees(name, change.kind()));
+        });
+    }
+
+    @Override
+    public void step(Instance instance) {}
+
+    @Override
+    public void sample(Instance instance) {
+        instance.node().member(instance.name()).map(Member::generation).ifPresent(generation -> {
+            if (!generation.equals(generations.put(instance, generation))) instance.record(new Generation(generation));
+        });
+        NodeHealth health = instance.node().health();
+        List<NodeHealth.Kind> kinds = health.reasons().stream().map(NodeHealth.Reason::kind).toList();
+        if (!kinds.equals(alarms.put(instance, kinds)))
+            instance.record(new Alarms(kinds, health.isCurrent(), health.reasons().stream().map(NodeHealth.Reason::message).toList()));
+    }
+
+    @Override
+    public void finish(Instance instance) {
+        instance.record(new FinalHealth(
+                instance.node().health().reasons().stream().map(reason -> new Reason(reason.kind(), reason.affected(), reason.message())).toList(),
+                instance.node().members().stream().filter(member -> member.status() == Status.FAILED).count()));
+    }
+
+    static List<String> liveMembers(Instance instance) {
+        return instance.node().members().stream().filter(Member::isLive).map(Member::name).toList();
+    }
+
+    /** Returns whether the final reads were made in a cluster that had been healthy for long enough. */
+    static boolean hasSettled(History history) {
+        return history.isHealthy(history.now() - History.EVENTUALLY, history.now());
+    }
+}

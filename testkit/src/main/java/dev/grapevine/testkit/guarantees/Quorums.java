@@ -1,0 +1,123 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Lifecycle;
+import dev.grapevine.testkit.history.Setup.Option;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What the documentation lets one conclude about the voters of an exclusive ring from what was done to its members. */
+final class Quorums {
+    private static final int MAX_VOTERS = 25;
+
+    /** A wall clock that was set back so shortly before a suspend may hide it. */
+    private static final double HIDING_SECONDS = 10;
+
+    private Quorums() {}
+
+    /** Returns the participants that ran just before a time. */
+    static List<Instance> participants(History history, double at) {
+        return history.instances().stream()
+                .filter(instance -> instance.pod().isParticipant() && instance.startedAt() < at && instance.stoppedAt() >= at)
+                .toList();
+    }
+
+    /** Returns the participants that have run since the cluster was last healthy. */
+    static Stream<Instance> recentParticipants(History history, double at) {
+        return participantsBetween(history, history.lastHealthy(at), at);
+    }
+
+    static Stream<Instance> participantsBetween(History history, double from, double to) {
+        return history.instances().stream()
+                .filter(instance -> instance.pod().isParticipant() && instance.startedAt() <= to && instance.endedAt() >= from);
+    }
+
+    static boolean hasArbiter(History history, double at) {
+        List<Instance> participants = participants(history, at);
+        return !participants.isEmpty() && participants.stream().allMatch(instance -> instance.pod().hasArbiter());
+    }
+
+    /** Returns how many participants a ring needs to go on without a takeover. */
+    static int quorum(History history, double at) {
+        List<Instance> participants = participants(history, at);
+        int expected = Math.min(MAX_VOTERS, participants.stream().mapToInt(Quorums::expected).max().orElse(1));
+        return (hasArbiter(history, at) ? Math.min(expected, participants.size()) : expected) / 2 + 1;
+    }
+
+    /** Returns how many participants can fail without taking a majority of the voters with them; negative if there is none. */
+    static int tolerated(History history, double at) {
+        List<Instance> participants = participants(history, at);
+        int expected = Math.min(MAX_VOTERS, participants.stream().mapToInt(Quorums::expected).max().orElse(1));
+        return Math.min(expected, participants.size()) - quorum(history, at);
+    }
+
+    private static int expected(Instance instance) {
+        return instance.pod().ringOptions().expectedMembers().orElseThrow();
+    }
+
+    /** Returns whether running members may have been unable to talk at some time of a period. */
+    static boolean wasSeparated(History history, double from, double to) {
+        return history.had(from, to, Cause.PARTITION, Cause.NETWORK, Cause.PAUSE, Cause.CREDENTIALS);
+    }
+
+    /** Returns whether two rings may rightly have run at this time, or two members have held one lease. */
+    static boolean excusesTwoOwners(History history, Checks checks, double at) {
+        double since = history.lastHealthy(at);
+        if (!wasSeparated(history, since, at)) return false;
+        List<Instance> recent = recentParticipants(history, at).toList();
+        boolean hasNewcomer = recent.stream().anyMatch(instance -> instance.startedAt() >= since);
+        boolean hasSurplus = recent.stream().map(Instance::name).distinct().count() > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
+        boolean hasNoArbiter = recent.stream().noneMatch(instance -> instance.pod().hasArbiter());
+        boolean isCutOffAndGone = history.had(since, at, Cause.ARBITER_OUTAGE)
+                && !history.setup().has(Option.ARBITER_REQUIRED)
+                && (!history.setup().hasSeedProvider() || history.had(since, at, Cause.UNLISTED_PODS));
+        return Excuse.SECOND_COLD_START.applies(checks, hasNoArbiter && hasNewcomer && hasSurplus)
+                || Excuse.WHOLE_RING_CUT_OFF.applies(checks, hasNewcomer && isCutOffAndGone)
+                || Excuse.HIDDEN_SUSPEND.applies(checks, hidesASuspend(history, since, at));
+    }
+
+    private static boolean hidesASuspend(History history, double from, double to) {
+        return history.events(Lifecycle.ClockJumped.class).stream()
+                .filter(jump -> jump.at() >= from && jump.at() <= to && jump.fact().toMillis() < jump.fact().fromMillis())
+                .anyMatch(jump -> jump.instance().freezes().stream().anyMatch(freeze -> freeze.overlaps(jump.at(), jump.at() + HIDING_SECONDS)));
+    }
+
+    /** Returns whether the voters of a ring without an arbiter may all have forgotten its tokens, and a clock was wrong. */
+    static boolean excusesLowerToken(History history, Checks checks, double from, double at) {
+        double since = history.lastHealthy(from);
+        long ended = participantsBetween(history, since, at).filter(instance -> instance.stoppedAt() <= at).count();
+        return Excuse.FORGOTTEN_TOKENS.applies(checks, !hasArbiter(history, from)
+                && history.had(0, at, Cause.CLOCK)
+                && ended > 0
+                && ended + cutOff(history, since, at).size() > tolerated(history, since));
+    }
+
+    /** Returns whether a ring without an arbiter may have lost half of its voters for good since it last ran undisturbed. */
+    static boolean mayHaveLostMajority(History history, double since, double at) {
+        if (hasArbiter(history, at)) return false;
+        if (tolerated(history, at) < 0) return true;
+        Set<String> lost = participantsBetween(history, since, at).map(Instance::name).collect(Collectors.toCollection(HashSet::new));
+        boolean hasEnded = participantsBetween(history, since, at).anyMatch(instance -> instance.endedAt() <= at);
+        participants(history, at).forEach(instance -> lost.remove(instance.name()));
+        if (since == 0) return hasEnded; // the ring may have started with a bare majority
+        lost.addAll(cutOff(history, since, at));
+        return hasEnded && lost.size() > tolerated(history, since);
+    }
+
+    /** Returns the participants that were declared failed while they ran, and so may have lost their votes. */
+    private static Set<String> cutOff(History history, double from, double to) {
+        Set<String> names = new HashSet<>();
+        for (Event<MemberWorkload.DeclaredFailed> failed : history.events(MemberWorkload.DeclaredFailed.class))
+            if (failed.at() >= from && failed.at() <= to)
+                for (Instance participant : participants(history, failed.at()))
+                    if (participant.name().equals(failed.fact().member())) names.add(participant.name());
+        return names;
+    }
+}

@@ -1,0 +1,33 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.coordination.RateLimit;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Workload;
+import java.time.Duration;
+
+/** Asks more of three rate limiters than they allow: one fails closed, one fails open, and a rollout changes the third. */
+@SuppressWarnings("FutureReturnValueIgnored") // a decision never fails
+final class RateLimitWorkload implements Workload {
+    static final String CLOSED = "closed";
+    static final String OPEN = "open";
+    static final String CHANGED = "changed";
+    static final RateLimit LIMIT = RateLimit.of(3, Duration.ofSeconds(10));
+
+    /** A decision, which was made between {@code since} and the event. */
+    record Decided(String limiter, double since, boolean isAllowed, boolean isFallback, double retryAfter, double period) {}
+
+    @Override
+    public void step(Instance instance) {
+        if (!instance.pod().isParticipant()) return;
+        ask(instance, CLOSED, LIMIT.failClosed());
+        for (int i = 0; i < 2; i++) ask(instance, OPEN, LIMIT);
+        if (instance.random().nextInt(8) == 0)
+            ask(instance, CHANGED, instance.pod().revision() == 1 ? RateLimit.of(3, Duration.ofDays(1)) : RateLimit.of(5, Duration.ofMinutes(1)));
+    }
+
+    private static void ask(Instance instance, String limiter, RateLimit limit) {
+        double since = instance.history().now();
+        GroupWorkload.group(instance).rateLimiter(limiter, limit).tryAcquire("user").thenAccept(decision -> instance.record(new Decided(
+                limiter, since, decision.isAllowed(), decision.isFallback(), decision.retryAfter().toMillis() / 1e3, (double) limit.period().toSeconds())));
+    }
+}

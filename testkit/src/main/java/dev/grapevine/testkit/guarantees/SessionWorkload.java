@@ -1,0 +1,75 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.Codec;
+import dev.grapevine.LwwMap;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Workload;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** Creates, renews and removes the keys of an LWW map, while others expire around them. */
+@SuppressWarnings("FutureReturnValueIgnored") // the history has each outcome
+final class SessionWorkload implements Workload {
+    static final String SESSIONS = "sessions";
+    private static final String PREFIX = "s";
+
+    /** So few that the two sides of a partition pick the same ones. */
+    private static final int SESSIONS_AT_ONCE = 4;
+
+    record Login(String session, String value) {}
+
+    /** Removes a session that had this value just before. */
+    record Logout(String session, String value) {}
+
+    /** The listener was told of a session's value, or of its removal. */
+    record Told(String session, String value) {}
+
+    @Override
+    public void start(Instance instance) {
+        map(instance).onChange(PREFIX, change -> instance.record(new Told(change.key(), Objects.toString(change.value(), Values.ABSENT))));
+    }
+
+    @Override
+    public void step(Instance instance) {
+        List<String> sessions = List.copyOf(map(instance).keys(PREFIX));
+        switch (instance.random().nextInt(8)) {
+            case 0 -> login(instance, sessions.size() < SESSIONS_AT_ONCE ? instance.unique(PREFIX) : instance.pick(sessions));
+            case 1, 2 -> {
+                if (!sessions.isEmpty()) login(instance, instance.pick(sessions));
+            }
+            case 3 -> {
+                if (sessions.size() >= SESSIONS_AT_ONCE) logout(instance, instance.pick(sessions));
+            }
+            case 4 -> map(instance).put(instance.unique("brief"), "", Duration.ofMillis(instance.random().nextLong(1, 3_000)));
+            default -> {}
+        }
+    }
+
+    @Override
+    public void beforeEnd(Instance instance) {
+        step(instance);
+    }
+
+    @Override
+    public void finish(Instance instance) {
+        Map<String, String> sessions = new TreeMap<>();
+        for (String key : map(instance).keys(PREFIX)) sessions.put(key, map(instance).get(key).orElse(Values.ABSENT));
+        instance.record(new Contents(SESSIONS, sessions));
+    }
+
+    private static void login(Instance instance, String session) {
+        String value = instance.unique("v");
+        instance.call(new Login(session, value), () -> map(instance).put(session, value));
+    }
+
+    private static void logout(Instance instance, String session) {
+        instance.call(new Logout(session, map(instance).get(session).orElse(Values.ABSENT)), () -> map(instance).remove(session));
+    }
+
+    private static LwwMap<String> map(Instance instance) {
+        return instance.node().state().lwwMap(SESSIONS, Codec.STRING);
+    }
+}
