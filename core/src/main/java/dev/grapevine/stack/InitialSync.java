@@ -69,6 +69,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private long ownZoneUntilNanos = Long.MAX_VALUE;
     private long nextCheckNanos = Long.MAX_VALUE;
     private long lastPollNanos = Long.MIN_VALUE / 2;
+    private long round; // grows when a member ends or fails, which outdates what other newcomers have said so far
     private int silentPolls; // consecutive poll intervals in which nobody responded
 
     /**
@@ -104,10 +105,10 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 waits.add(new Wait(id, deadlineNanos, new LinkedHashMap<>()));
                 asked.clear(); // this caller needs fresh responses
             }
-            case Input.Received(Address from, Request(boolean isReliable)) -> {
+            case Input.Received(Address from, Request(boolean isReliable, long askedRound)) -> {
                 start(context);
                 removeEndedMembers(context);
-                Response response = response(context);
+                Response response = response(askedRound, context);
                 effects.add(new Effect.Send<>(from, response, isReliable));
             }
             case Input.Received(Address from, Response response) -> onResponse(from, response, context);
@@ -161,11 +162,11 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         nextCheckNanos = context.nowNanos();
     }
 
-    private Response response(ProtocolContext context) {
+    private Response response(long askedRound, ProtocolContext context) {
         Member self = context.self();
         List<Identity> known =
                 isInSync ? List.of(new Identity(self.name(), self.generation())) : List.copyOf(inSyncMembers);
-        return new Response(isInSync, known, !possiblyInSync.isEmpty(), localRanges.get());
+        return new Response(isInSync, known, !possiblyInSync.isEmpty(), localRanges.get(), askedRound);
     }
 
     private void onMemberChanged(MemberChanged change, ProtocolContext context) {
@@ -176,9 +177,20 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         Member before = change.before();
         Member member = change.member();
         if (before == null || member.isLive() && member.generation() == before.generation()) return;
+        if (before.isLive() && !isInSync) round++;
+        if (before.isLive() && lacksInSyncPeer() && !hasResponded(before.address())) askAgain(context);
         for (Wait wait : waits) wait.targets.remove(before.address()); // what only it had may be lost
         asked.remove(before.address());
         if (before.isLive() && !inSyncMembers.isEmpty()) addPossiblyInSync(before);
+    }
+
+    /** A member that never responded may have been in sync, and have passed its data to the others after they responded. */
+    private void askAgain(ProtocolContext context) {
+        for (Wait wait : waits) {
+            asked.removeAll(wait.targets.keySet());
+            wait.targets.clear();
+        }
+        nextCheckNanos = context.nowNanos();
     }
 
     private void addPossiblyInSync(Member member) {
@@ -193,7 +205,13 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         for (Identity identity : response.inSync())
             if (!isInSync && inSyncMembers.size() < SyncMessage.MAX_IN_SYNC && !hasEnded(identity, context))
                 inSyncMembers.add(identity);
+        if (!response.isInSync() && response.round() != round) {
+            asked.remove(from); // it may have got the data of the member that ended, and be in sync by now
+            return;
+        }
         if (inSyncMembers.isEmpty() && response.inSync().isEmpty()) possiblyInSync.remove(from);
+        // What only a failed member has may be lost, and no later change of it would end the wait for that.
+        if (hasFailed(from, context)) return;
         boolean knowsInSyncMember = !response.inSync().isEmpty() || response.knowsPossiblyInSyncMember();
         Set<Long> sources = new HashSet<>();
         for (ProtocolRange range : response.ranges()) sources.add(range.range().source());
@@ -206,6 +224,12 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             missing.removeIf(range -> !sources.contains(range.range().source())); // expired meanwhile
             wait.targets.put(from, new Target(response.isInSync(), knowsInSyncMember, missing));
         }
+    }
+
+    private static boolean hasFailed(Address peer, ProtocolContext context) {
+        return !context.hasLiveMemberAt(peer)
+                && context.freshSnapshot().members().stream()
+                        .anyMatch(member -> !member.isLive() && member.hasAddress(peer));
     }
 
     /** Returns whether another target fits. Neighbors in a partial view go without an event, and must not fill the room. */
@@ -339,7 +363,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     // Most responses fit in a datagram, which saves a connection. Reliable delivery gets through heavy loss.
     private void ask(Address peer, List<Effect<SyncMessage>> effects) {
         boolean isReliable = unanswered.contains(peer);
-        if (asked.add(peer)) effects.add(new Effect.Send<>(peer, new Request(isReliable), isReliable));
+        if (asked.add(peer)) effects.add(new Effect.Send<>(peer, new Request(isReliable, round), isReliable));
     }
 
     private static int requiredResponses(ProtocolContext context) {

@@ -12,8 +12,12 @@ sealed interface SyncMessage extends Encodable {
     /** Maximum number of in-sync members that a response names. */
     int MAX_IN_SYNC = 8;
 
-    /** Asks for a {@link Response}, with reliable delivery if {@code isReliable}. */
-    record Request(boolean isReliable) implements SyncMessage {}
+    /**
+     * Asks for a {@link Response}, with reliable delivery if {@code isReliable}.
+     *
+     * @param round how many members the sender has seen end or fail during its sync; omitted if 0
+     */
+    record Request(boolean isReliable, long round) implements SyncMessage {}
 
     /**
      * What the sender has.
@@ -21,9 +25,14 @@ sealed interface SyncMessage extends Encodable {
      * @param isInSync whether the sender has completed its own initial sync
      * @param inSync the members that it knows to be in sync, even unreachable ones; only itself if it is one
      * @param knowsPossiblyInSyncMember whether it waits for a newcomer that may have completed its sync meanwhile
+     * @param round that of the request; omitted if 0
      */
     record Response(
-            boolean isInSync, List<Identity> inSync, boolean knowsPossiblyInSyncMember, List<ProtocolRange> ranges)
+            boolean isInSync,
+            List<Identity> inSync,
+            boolean knowsPossiblyInSyncMember,
+            List<ProtocolRange> ranges,
+            long round)
             implements SyncMessage {}
 
     /** One process of a member. */
@@ -48,7 +57,7 @@ sealed interface SyncMessage extends Encodable {
     /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<SyncMessage> ALL =
-                List.of(new Request(false), new Response(false, List.of(), false, List.of()));
+                List.of(new Request(false, 0), new Response(false, List.of(), false, List.of(), 0));
 
         private Examples() {}
     }
@@ -56,14 +65,19 @@ sealed interface SyncMessage extends Encodable {
     @Override
     default SyncMessage visitFields(Fields f) {
         return switch (f.typeTag(this, Examples.ALL)) {
-            case Request(boolean isReliable) -> new Request(f.flag(isReliable));
-            case Response(boolean isInSync, List<Identity> inSync, boolean knowsPossibly, List<ProtocolRange> ranges) ->
+            case Request(boolean isReliable, long round) -> new Request(f.flag(isReliable), visitRound(round, f));
+            case Response(boolean isInSync, var inSync, boolean knowsPossibly, var ranges, long round) ->
                 new Response(
                         f.flag(isInSync),
                         f.list(inSync, MAX_IN_SYNC, 3, Identity.PROTOTYPE, Identity::visitFields),
                         f.flag(knowsPossibly),
-                        f.list(ranges, Integer.MAX_VALUE, 11, ProtocolRange.PROTOTYPE, ProtocolRange::visitFields));
+                        f.list(ranges, Integer.MAX_VALUE, 11, ProtocolRange.PROTOTYPE, ProtocolRange::visitFields),
+                        visitRound(round, f));
         };
+    }
+
+    private static long visitRound(long round, Fields f) {
+        return f.hasMore(round != 0) ? f.varint(round) : 0;
     }
 
     static SyncMessage decode(ByteBuffer from) {

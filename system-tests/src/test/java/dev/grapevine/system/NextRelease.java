@@ -71,7 +71,7 @@ final class NextRelease {
     /** One shares the packet of each probe, and the other the frame of each grant of a lock. */
     private void addMessages() throws IOException {
         edit("stack/SyncMessage", "final class Examples", "record New() implements SyncMessage {} $0");
-        edit("stack/SyncMessage", "new Response(false, List.of(), false, List.of())", "$0, new New()");
+        edit("stack/SyncMessage", "new Response(false, List.of(), false, List.of(), 0)", "$0, new New()");
         edit("stack/SyncMessage", "case Request(", "case New message -> message; $0");
         edit(
                 "stack/NodeMachine",
