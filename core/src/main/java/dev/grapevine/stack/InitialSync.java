@@ -184,7 +184,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         if (before.isLive() && !inSyncMembers.isEmpty()) addPossiblyInSync(before);
     }
 
-    /** A member that never responded may have been in sync, and have passed its data to the others after they responded. */
+    /** A member that never responded may have been in sync, and have passed on its data since the others did. */
     private void askAgain(ProtocolContext context) {
         for (Wait wait : waits) {
             asked.removeAll(wait.targets.keySet());

@@ -18,6 +18,11 @@ public final class TestRuns {
         return NIGHTLY ? nightly : quick;
     }
 
+    /** Returns the scope that this build searches completely. */
+    public static <T> T scope(T quick, T nightly) {
+        return NIGHTLY ? nightly : quick;
+    }
+
     /** Returns the seeds for this build: {@code 0..count-1}, followed in a nightly build by new random ones. */
     public static LongStream seeds(int quickCount, int nightlyCount) {
         Long replayed = Long.getLong("grapevine.seed");

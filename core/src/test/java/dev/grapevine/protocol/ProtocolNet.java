@@ -22,7 +22,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
@@ -75,6 +77,19 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         /** Returns why the command was rejected; null if it was not. */
         public @Nullable String rejection() {
             return rejection;
+        }
+    }
+
+    /**
+     * A message that has reached its receiver's host.
+     *
+     * @param message decodes it
+     * @param deliver passes it to the receiver, if that can still be reached
+     */
+    public record Arrival<M>(int from, int to, boolean isReliable, Supplier<M> message, Runnable deliver) {
+        @Override
+        public String toString() {
+            return "n" + from + " -> n" + to + (isReliable ? " on a stream: " : ": ") + message.get();
         }
     }
 
@@ -187,6 +202,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private final VirtualNetwork network;
     private final List<Published> events = new ArrayList<>();
     private Observer<M> observer = new Observer<>() {};
+    private Consumer<Arrival<M>> interceptor = arrival -> arrival.deliver().run();
     private long detectionDelayNanos;
     private boolean reportsChanges = true;
     private long probeIntervalNanos = 1_000_000_000L;
@@ -246,14 +262,24 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         this.observer = observer;
     }
 
+    /** Passes each message to {@code interceptor} instead of delivering it. */
+    public void intercept(Consumer<Arrival<M>> interceptor) {
+        this.interceptor = interceptor;
+    }
+
     // ---- nodes and faults
 
     /** Adds a node and returns its index. The other nodes learn of it as time passes. */
     public int add() {
+        return addWithGeneration(1);
+    }
+
+    /** Like {@link #add()}, for a node that has run before. */
+    public int addWithGeneration(long generation) {
         int index = nodes.size();
         String name = "n" + index;
         Address address = Address.ipv4(0x0A00_0000 + index, 7946);
-        Member self = new Member(name, 1, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
+        Member self = new Member(name, generation, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
         nodes.add(new Node(index, self, random.split()));
         indexByName.put(name, index);
         onStarted(nodes.get(index));
@@ -521,18 +547,23 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         if (to < 0 || to >= nodes.size()) return;
         Node peer = nodes.get(to);
         byte[] array = encoded.array();
-        Runnable receive =
-                () -> handle(peer, new Input.Received<>(address(from.index), decoder.apply(ByteBuffer.wrap(array))));
-        if (!byStream) network.sendDatagram(from.index, to, () -> arrive(peer, receive));
+        Supplier<M> decoded = () -> decoder.apply(ByteBuffer.wrap(array));
+        Runnable receive = () -> handle(peer, new Input.Received<>(address(from.index), decoded.get()));
+        Function<Runnable, Runnable> intercepted =
+                deliver -> () -> interceptor.accept(new Arrival<>(from.index, to, byStream, decoded, deliver));
+        if (!byStream)
+            network.sendDatagram(from.index, to, intercepted.apply(() -> {
+                if (reaches(from, peer)) arrive(peer, receive);
+            }));
         else if (!reaches(from, peer)) failStream(from, to, network.nextDelayNanos());
         else {
             int stream = streamFailures(from.index, to);
-            network.sendOnStream(from.index, to, () -> {
+            network.sendOnStream(from.index, to, intercepted.apply(() -> {
                 if (!reaches(from, peer)) breakStream(from.index, to);
                 arrive(peer, () -> {
                     if (stream == streamFailures(from.index, to)) receive.run();
                 });
-            });
+            }));
         }
     }
 

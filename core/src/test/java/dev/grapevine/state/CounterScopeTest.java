@@ -1,0 +1,121 @@
+package dev.grapevine.state;
+
+import static dev.grapevine.state.ThreeReplicas.ALL;
+import static dev.grapevine.state.ThreeReplicas.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.core.Explorer;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
+import dev.grapevine.core.TestRuns;
+import dev.grapevine.protocol.SmallScope;
+import dev.grapevine.protocol.SmallScope.Bounds;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The members fold the ended runs of a counter while it is changed and deleted. Each change adds another power of four,
+ * so the value shows which changes count, and how often. A set of changes is written as their sum.
+ */
+class CounterScopeTest {
+    private static final List<Bounds> BOUNDS = TestRuns.scope(
+            List.of(new Bounds(3, 2, 0), new Bounds(4, 1, 1)),
+            List.of(new Bounds(12, 2, 1), new Bounds(4, 3, 0)));
+    private static final String COUNTER = "counter";
+    private static final String FOLD_AMONG_FAULTS = "a fold among the faults";
+
+    @Test
+    @Tag("slow")
+    void eachChangeCountsOnceUntilItIsDeleted() {
+        World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.COUNTER_RUNS, 2))), 0);
+        // Three folds, so that the next one also moves runs to the sum.
+        for (int round = 0; round < 4; round++) {
+            for (int node : ALL) past.replicas.restart(node);
+            past.replicas.net.run(20 * SECOND);
+            for (int node : ALL) past.add(node);
+            past.replicas.net.run(20 * SECOND);
+        }
+
+        Explorer.Search search =
+                Explorer.explore(explorer -> new World(past.replicas.restartedCopy(), past.made).run(explorer));
+
+        assertThat(search.schedules()).isGreaterThan(250);
+        assertThat(search.reached()).contains(FOLD_AMONG_FAULTS, CoverageProbe.COUNTER_WATERMARK_RAISED);
+    }
+
+    private static final class World {
+        final ThreeReplicas replicas;
+        final long[] checkedHashes = new long[ALL.length];
+        long made;
+        long kept; // the changes that no later or concurrent delete may remove
+        long deleted;
+
+        @Nullable
+        LocalWrite delete;
+
+        World(ThreeReplicas replicas, long made) {
+            this.replicas = replicas;
+            this.made = made;
+            kept = made;
+        }
+
+        void run(Explorer explorer) {
+            var scope = new SmallScope<>(explorer, replicas.net);
+            replicas.checkAlways(this::countsNothingTwice);
+            add(2); // so that its next change goes to a run that the others know
+            scope.runUntil(arrival -> arrival.to() == 0 // the first reply to its proposal
+                    && arrival.message().get() instanceof StateMessage.Positioned(var at, StateMessage.Watch ack));
+            scope.allow("adds", this::add, 0, 2);
+            scope.allow("deletes the counter", this::delete, 0, 2);
+            scope.allow("restarts", replicas::restart, 0, 2);
+            scope.allow("is cut off", node -> replicas.net.partition(0, 0, 1), 2);
+            long folds = CoverageProbe.COUNTER_FOLDED.hits();
+            scope.runWithFaults(explorer.choose(BOUNDS));
+            if (CoverageProbe.COUNTER_FOLDED.hits() > folds) explorer.reach(FOLD_AMONG_FAULTS);
+            scope.run(SECOND / 100);
+            add(1); // a deleted counter shows nothing until it is changed again
+            scope.run(3 * SECOND); // the majority folds without a member that is cut off
+            replicas.net.heal();
+            scope.settle();
+            for (int node : ALL) {
+                require(value(node) == value(0), node, "differs from n0");
+                require((value(node) & kept) == kept, node, "has lost a change");
+                require((value(node) & deleted) == 0, node, "counts a deleted change");
+            }
+        }
+
+        void add(int node) {
+            long change = made == 0 ? 1 : 4 * Long.highestOneBit(made);
+            made += change;
+            if (delete == null || replicas.hasSeen(node, delete)) kept += change;
+            replicas.write(node, new StateCommand.Increment(COUNTER, change));
+        }
+
+        void delete(int node) {
+            deleted = value(node);
+            kept = 0;
+            delete = replicas.write(node, new StateCommand.DeleteCounter(COUNTER));
+        }
+
+        void countsNothingTwice(int node) {
+            long hash = replicas.store(node).contentHash();
+            if (hash == checkedHashes[node]) return; // reading a counter takes longer than most inputs
+            checkedHashes[node] = hash;
+            require((value(node) & ~made) == 0, node, "counts a change twice");
+        }
+
+        long value(int node) {
+            return CounterState.value(replicas.store(node), COUNTER);
+        }
+
+        void require(boolean holds, int node, String violation) {
+            if (!holds)
+                throw new AssertionError(
+                        "n" + node + " " + violation + ": " + Long.toString(value(node), 4) + " in base four");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package dev.grapevine.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.Explorer;
+import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.TestRuns;
+import dev.grapevine.protocol.ProtocolNet;
+import dev.grapevine.protocol.SmallScope;
+import dev.grapevine.protocol.SmallScope.Bounds;
+import java.util.BitSet;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** n0 publishes three messages and may crash. n1 subscribes, and n2 does so from the start or joins at any step. */
+class TopicScopeTest {
+    private static final List<Bounds> BOUNDS = TestRuns.scope(
+            List.of(new Bounds(4, 2, 1)),
+            List.of(new Bounds(10, 2, 1), new Bounds(5, 3, 2)));
+    private static final long MILLISECOND = 1_000_000;
+    private static final int MESSAGES = 3;
+    private static final int RETENTION_MILLIS = 10_000; // a gap that nobody can fill is reported when it expires
+    private static final TopicSettings SETTINGS =
+            new TopicSettings(2 * MILLISECOND, 32 << 20, 64 << 20, 86_400_000 * MILLISECOND, false);
+    private static final String NEWCOMER_SERVED = "a newcomer gets a message of a publisher that has crashed";
+
+    private enum Third {
+        N2_IS_A_MEMBER,
+        N2_IS_A_NEWCOMER
+    }
+
+    @Test
+    @Tag("slow")
+    void eachMessageArrivesOnceAndInOrderOrIsReportedAsLost() {
+        Explorer.Search search = Explorer.explore(explorer -> new World(explorer).run());
+
+        assertThat(search.schedules()).isGreaterThan(700);
+        assertThat(search.reached())
+                .contains(
+                        NEWCOMER_SERVED,
+                        CoverageProbe.BATCH_REPAIRED,
+                        CoverageProbe.BATCH_HELD_BACK,
+                        CoverageProbe.BATCHES_LOST);
+    }
+
+    private static final class World implements ProtocolNet.Observer<TopicMessage> {
+        final Explorer explorer;
+        final Guarantee guarantee;
+        final boolean hasNewcomer;
+        final ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net = new ProtocolNet<>(
+                TopicMessage::decode, (self, random) -> new TopicProtocol(self.name(), self.generation(), SETTINGS), 1);
+        // For each node, by sequence number.
+        final List<BitSet> delivered = List.of(new BitSet(), new BitSet(), new BitSet());
+        final List<BitSet> lost = List.of(new BitSet(), new BitSet(), new BitSet());
+
+        World(Explorer explorer) {
+            this.explorer = explorer;
+            guarantee = explorer.choose(List.of(Guarantee.RELIABLE, Guarantee.FIFO));
+            hasNewcomer = explorer.choose(List.of(Third.values())) == Third.N2_IS_A_NEWCOMER;
+        }
+
+        void run() {
+            var scope = new SmallScope<>(explorer, net);
+            net.observe(this);
+            net.add(hasNewcomer ? 2 : 3);
+            scope.run(100 * MILLISECOND);
+            for (int i = 0; i < MESSAGES; i++) net.network().after(i * MILLISECOND, this::publish);
+            scope.allow("crashes", net::crash, 0);
+            if (hasNewcomer) scope.allow("joins", node -> net.add(), 2);
+            scope.runWithFaults(explorer.choose(BOUNDS));
+            if (net.size() < 3) net.add();
+            scope.settle();
+            for (int node = 0; node < net.size(); node++) if (net.isUp(node)) requireAccountedFor(node);
+        }
+
+        void publish() {
+            if (net.isUp(0)) net.submit(0, new TopicCommand.Publish("topic", guarantee, RETENTION_MILLIS, new byte[1]));
+        }
+
+        @Override
+        public void published(int node, Event event) {
+            if (event instanceof TopicEvent.Lost loss) lost.get(node).set((int) loss.first(), (int) loss.last() + 1);
+            if (event instanceof TopicEvent.Delivered batch)
+                for (long sequence = batch.firstSequence(); sequence <= batch.lastSequence(); sequence++)
+                    onDelivered(node, (int) sequence);
+        }
+
+        void onDelivered(int node, int sequence) {
+            BitSet before = delivered.get(node);
+            if (before.get(sequence)) throw new AssertionError("n" + node + " gets message " + sequence + " twice");
+            if (guarantee == Guarantee.FIFO && before.length() > sequence)
+                throw new AssertionError("n" + node + " gets message " + sequence + " after " + before);
+            before.set(sequence);
+            if (hasNewcomer && node == 2 && !net.isUp(0)) explorer.reach(NEWCOMER_SERVED);
+        }
+
+        /** A node is owed what any survivor has, and what is missing before a message of its own. */
+        void requireAccountedFor(int node) {
+            BitSet missing = new BitSet();
+            for (int holder = 0; holder < net.size(); holder++) if (net.isUp(holder)) missing.or(delivered.get(holder));
+            BitSet own = delivered.get(node);
+            // Messages from before a node joined are not losses.
+            if (!own.isEmpty()) missing.set(hasNewcomer && node == 2 ? own.nextSetBit(0) : 1, own.length());
+            missing.andNot(own);
+            missing.andNot(lost.get(node));
+            if (!missing.isEmpty())
+                throw new AssertionError("n" + node + " has neither the messages " + missing + " nor a loss event");
+        }
+    }
+}
