@@ -18,6 +18,7 @@ public enum FaultKind {
     SLOW_LINK,
     NO_TCP,
     FIREWALL,
+    REPLAYED_PACKETS,
 
     CRASH,
     STOP,
@@ -43,6 +44,7 @@ public enum FaultKind {
     FULL_STOP,
     REINSTALL,
     SMALL_HEAP,
+    DUPLICATE_NAME,
 
     SLOW_ARBITER,
     ARBITER_OUTAGE,
@@ -66,6 +68,7 @@ public enum FaultKind {
             case FULL_DISK, SLOW_DISK, REINSTALL -> setup.has(Option.DISKS);
             case ZONE_OUTAGE -> setup.has(Option.ZONES);
             case EXPIRED_CERTIFICATE -> setup.has(Option.TLS);
+            case REPLAYED_PACKETS -> setup.has(Option.ENCRYPTION_KEY) || setup.has(Option.TLS);
             case SMALL_HEAP -> setup.has(Option.LARGE_STATE);
             default -> true;
         };
@@ -84,6 +87,7 @@ public enum FaultKind {
             case SLOW_LINK -> NetworkFaults.slowDown(fault);
             case NO_TCP -> NetworkFaults.blockTcp(fault);
             case FIREWALL -> NetworkFaults.degrade(fault);
+            case REPLAYED_PACKETS -> PacketReplay.inject(fault);
             case CRASH -> ProcessFaults.replace(fault, false);
             case STOP -> ProcessFaults.replace(fault, true);
             case RESTART -> ProcessFaults.restart(fault);
@@ -107,6 +111,7 @@ public enum FaultKind {
             case ZONE_OUTAGE -> PlatformFaults.loseZone(fault);
             case FULL_STOP -> PlatformFaults.stopAll(fault);
             case REINSTALL -> PlatformFaults.reinstall(fault);
+            case DUPLICATE_NAME -> DuplicateName.inject(fault);
             case SLOW_ARBITER -> ServiceFaults.slowArbiter(fault);
             case ARBITER_OUTAGE -> ServiceFaults.failArbiter(fault);
             case SEEDS_OUTAGE -> ServiceFaults.failSeeds(fault);

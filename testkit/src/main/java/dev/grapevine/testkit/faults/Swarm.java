@@ -235,6 +235,7 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
             case PARTITION -> 12;
             case CRASH, RESTART, SLOW_ARBITER, STUCK_PODS, EXPIRED_CERTIFICATE -> 5;
             case CHURN, ARBITER_OUTAGE, FULL_STOP, PAUSE, ROLLOUT, SCALE_OUT, ADD_ARBITER, CLOCK_JUMP, ZONE_OUTAGE -> 3;
+            case REPLAYED_PACKETS -> 4;
             case STOP, MASS_CRASH, CRASH_LOOP, SCALE_IN, ISOLATE_ALL, ONE_WAY, LOSS, FIREWALL, FULL_DISK, NO_TCP -> 2;
             default -> 1;
         };
