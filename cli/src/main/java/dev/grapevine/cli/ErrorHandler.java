@@ -40,6 +40,8 @@ final class ErrorHandler implements IParameterExceptionHandler, IExecutionExcept
         if (error instanceof UnmatchedArgumentException unknown) {
             List<String> suggestions = unknown.getSuggestions();
             String first = unknown.getUnmatched().getFirst(); // the value of an unknown option may be a secret
+            if (command.getCommand() instanceof SimCommand && first.equals("fuzz"))
+                return "fuzz has been replaced by 'grapevine sim check'";
             return "unknown " + (unknown.isUnknownOption() ? "option " + first.split("=", 2)[0] : "argument " + first)
                     + (suggestions.isEmpty() ? "" : "; did you mean " + String.join(" or ", suggestions) + "?");
         }

@@ -2,7 +2,6 @@ package dev.grapevine.cli;
 
 import dev.grapevine.cli.epidemic.EpidemicCommand;
 import dev.grapevine.cli.sim.CheckCommand;
-import dev.grapevine.cli.sim.FuzzCommand;
 import dev.grapevine.cli.sim.RunCommand;
 import dev.grapevine.cli.sim.SweepCommand;
 import dev.grapevine.cli.sim.TraceCommand;
@@ -17,7 +16,6 @@ import picocli.CommandLine.Command;
         subcommands = {
             CheckCommand.class,
             RunCommand.class,
-            FuzzCommand.class,
             SweepCommand.class,
             WhatIfCommand.class,
             TraceCommand.class,

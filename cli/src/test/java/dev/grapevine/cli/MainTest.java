@@ -59,7 +59,7 @@ class MainTest {
         "inspect redis, 2, exactly one node",
         "inspect bitcoin 127.0.0.1 --addr 127.0.0.2, 2, exactly one node",
         "sim trace plan --nodes 10 --until 1500ms, 0, n0",
-        "sim fuzz swarm --seed 5 --seeds 1 --threads 0, 2, --threads must be",
+        "sim sweep lan --threads 0 --table target/none.csv, 2, --threads must be",
         "replay none --until 2s, 2, none does not exist",
         "demo --interval 1m30s, 2, --interval must be"
     })

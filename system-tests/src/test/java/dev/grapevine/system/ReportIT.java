@@ -30,7 +30,7 @@ class ReportIT {
         try (Chromium browser = new Chromium()) {
             assertCharts(browser, 3, "sim", "epidemic", "--nodes=2000", "--runs=40");
             assertCharts(browser, 6, "sim", "run", scenario.toString());
-            assertLanes(browser, "no owner", "sim", "run", "leases");
+            assertLanes(browser, "no owner", "sim", "run", "failover");
         }
     }
 

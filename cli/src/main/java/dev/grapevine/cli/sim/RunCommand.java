@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
         description = "Run a scenario in virtual time and report its metrics.",
         footer = {
             "  grapevine sim run crash-ten --seed 7",
-            "  grapevine sim run swarm --set network.loss=0.2 --json",
+            "  grapevine sim run churn --set network.loss=0.2 --json",
             ScenarioOptions.LIST
         })
 public final class RunCommand implements Callable<Integer> {

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
         name = "trace",
         description =
                 "Print a transcript of a run: the time in seconds, the node, and the messages it sent or received.",
-        footer = {"  grapevine sim trace swarm --seed 7 --until 3s --node 2", ScenarioOptions.LIST})
+        footer = {"  grapevine sim trace failover --seed 7 --until 3s --node 2", ScenarioOptions.LIST})
 public final class TraceCommand implements Callable<Integer> {
     private static final long SLICE_NANOS = 100_000_000L;
 

@@ -1,5 +1,5 @@
 /**
- * The scenario commands: {@code sim run}, {@code fuzz}, {@code sweep}, {@code what-if} and {@code trace}, and {@code
+ * The simulation commands: {@code sim check}, {@code run}, {@code sweep}, {@code what-if} and {@code trace}, and {@code
  * advise}.
  */
 @org.jspecify.annotations.NullMarked

@@ -14,9 +14,6 @@ public interface Engine extends AutoCloseable {
     /** Starts the runs in order, and blocks until all have finished or {@code cancelled} returns true. */
     void run(List<Run> runs, BooleanSupplier cancelled, ResultListener listener);
 
-    /** Returns how many simulations can run concurrently. */
-    int parallelism();
-
     @Override
     void close();
 }

@@ -64,11 +64,6 @@ public final class SparkEngine implements Engine {
     }
 
     @Override
-    public int parallelism() {
-        return context.defaultParallelism();
-    }
-
-    @Override
     public void run(List<Run> runs, BooleanSupplier cancelled, ResultListener listener) {
         if (runs.isEmpty()) return;
         SparkContext spark = context.sc();

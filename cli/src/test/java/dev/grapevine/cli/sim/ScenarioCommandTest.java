@@ -56,19 +56,16 @@ class ScenarioCommandTest {
                 "run crash-ten --set network.latency.model=teleport",
                 "run crash-ten --set protocol=carrier-pigeon",
                 "run crash-ten --set protocol=serf --set settings.probe-interval=1s",
-                "run swarm --set protocol=serf",
+                "run state-writers --set protocol=serf",
                 "run crash-ten --seed seven",
                 "run crash-ten --report /nowhere/at/all.html",
-                "fuzz swarm --seeds 0",
-                "fuzz swarm --seeds 5 --threads 0",
-                "fuzz nonesuch --seeds 5",
                 "sweep nonesuch",
                 "sweep lan --max-runs 20",
                 "sweep lan --threads 0 --table target/none.csv",
                 "what-if nonesuch",
-                "trace swarm --until soon",
-                "trace swarm --seed 1 --node 99",
-                "trace swarm --seed 1 --until 0"
+                "trace failover --until soon",
+                "trace failover --seed 1 --node 99",
+                "trace failover --seed 1 --until 0"
             })
     void badInputPrintsOneLineAndExitsWith2(String options) {
         assertThat(run(options.split(" "))).isEqualTo(ExitCode.USAGE);
@@ -146,33 +143,12 @@ class ScenarioCommandTest {
         assertThat(out.toString()).contains("VIOLATED converged-within", "To reproduce: grapevine sim run");
     }
 
-    @Test
-    void fuzzFindsAndShrinksAFailureAndPrintsHowToReproduceIt() throws IOException {
-        String source = file(SMALL);
-        assertThat(run("fuzz", source, "--seeds", "3", "--threads", "2", "--set", "expect.converged-within=1ms"))
-                .isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("Seed 1 violates an invariant", "VIOLATED converged-within");
-        String reproduction = out.toString()
-                .lines()
-                .filter(line -> line.startsWith("To reproduce: "))
-                .findFirst()
-                .orElseThrow();
-        assertThat(reproduction).contains("--seed 1", "--nodes", "without=");
-        // The printed command reproduces the violation.
-        List<String> args = new ArrayList<>(List.of(
-                reproduction.substring("To reproduce: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
-        args.set(0, "run");
-        args.add(1, source);
-        args.replaceAll(word -> word.replace("'", ""));
-        out.getBuffer().setLength(0);
-        assertThat(run(args.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("VIOLATED converged-within");
-    }
-
-    @Test
-    void fuzzReportsWhenNoSeedFails() throws IOException {
-        assertThat(run("fuzz", file(SMALL), "--seeds", "2")).isEqualTo(ExitCode.OK);
-        assertThat(out.toString()).contains("2 seeds", "No invariant was violated.");
+    @ParameterizedTest
+    @ValueSource(strings = {"fuzz", "fuzz years --seeds 100"})
+    void fuzzPointsToTheChecker(String options) {
+        assertThat(run(options.split(" "))).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString()).isEmpty();
+        assertThat(err.toString().lines()).singleElement().asString().contains("replaced by 'grapevine sim check'");
     }
 
     @Test
@@ -189,7 +165,6 @@ class ScenarioCommandTest {
     @CsvSource({
         "run FILE, All invariants held",
         "run FILE --set expect.converged-within=1ms, VIOLATED converged-within",
-        "fuzz FILE --seeds 1, No invariant was violated",
         "epidemic --nodes 100 --runs 2, Every run reached all",
         "epidemic --nodes 1000 --runs 2 --exchange push --rumor feedback-counter:1, The update missed"
     })

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import org.apache.spark.SparkEnv;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -32,12 +31,5 @@ class SparkEngineIT {
         new ResultTable(sweep, onThreads).fill(new ThreadEngine(1), () -> false, seconds -> {});
         new ResultTable(sweep, onSpark).fill(spark, () -> false, seconds -> {});
         assertThat(onSpark).hasSameBinaryContentAs(onThreads);
-    }
-
-    @Test
-    void aSeedSearchFindsTheFirstFailingSeed() {
-        Map<String, String> settings = Map.of("nodes", "6", "duration", "9s", "expect.detect-p999", "1s");
-        assertThat(ParallelSeedSearch.firstFailing(spark, "plan", settings, 3, 2, () -> false, () -> {}))
-                .hasValue(3);
     }
 }

@@ -99,11 +99,6 @@ class SweepTest {
         }
 
         @Override
-        public int parallelism() {
-            return 1;
-        }
-
-        @Override
         public void close() {}
     }
 

@@ -93,20 +93,6 @@ final class ConfigSection {
         return (int) Math.round(count);
     }
 
-    List<Integer> integers(String key) {
-        ConfigValue value = value(key);
-        List<Integer> integers = new ArrayList<>();
-        if (value == null) return integers;
-        if (!(value.unwrapped() instanceof List<?> list))
-            throw errorAt(value, name(key) + " must be a list of numbers");
-        for (Object entry : list) {
-            double number = parseNumber(String.valueOf(entry));
-            if (!(number >= 0)) throw errorAt(value, name(key) + " must be a list of numbers");
-            integers.add((int) number);
-        }
-        return integers;
-    }
-
     /** Returns true with the probability under {@code key}, sampled from the seed. The default probability is 1. */
     boolean sampleChance(String key) {
         double chance = number(key, 1, 0, 1);

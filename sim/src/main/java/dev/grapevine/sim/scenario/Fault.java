@@ -62,9 +62,7 @@ record Fault(
             "publish",
             "suspend",
             "clock",
-            "clone",
-            "replay",
-            "extreme-values");
+            "clone");
 
     /** Parses a fault. Returns null if its {@code chance} leaves it out for this seed. */
     static @Nullable Fault read(ConfigSection section, int nodes) {
@@ -95,7 +93,6 @@ record Fault(
             case "starve" -> section.nanos("max-pause", 3_000_000_000L);
             case "churn", "publish" -> section.nanos("every", 1_000_000_000);
             case "clock" -> section.number("seconds", 3600, -1e8, 1e8);
-            case "extreme-values" -> section.integer("packets", 100, 1, 1_000_000);
             default -> 0;
         };
         long over = section.nanos("over", 0);
@@ -121,7 +118,7 @@ record Fault(
     /** Returns whether the affected hosts still count as healthy. */
     boolean isHarmless() {
         return switch (kind) {
-            case "join", "gossip", "leave", "wrong-seed", "publish", "replay", "starve" -> true;
+            case "join", "gossip", "leave", "wrong-seed", "publish", "starve" -> true;
             case "sidecar", "port-mapping" -> true;
             default -> false;
         };

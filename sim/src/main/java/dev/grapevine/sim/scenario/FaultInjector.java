@@ -26,6 +26,7 @@ import java.util.random.RandomGenerator;
 /** Injects a scenario's faults. Each fault has its own generator, so that removing one does not change the others. */
 final class FaultInjector {
     private static final long STARVED_RUN_NANOS = 50_000_000;
+    private static final int RETENTION_MILLIS = 600_000;
     /** The number of the first address that a host moves to; in IPv4, 11.0.0.1. */
     private static final int MOVED_ADDRESSES = 1 << 24;
 
@@ -55,21 +56,6 @@ final class FaultInjector {
         }
         if (fault.kind().equals("publish")) {
             publish(fault, random, sim.nowNanos() + fault.forNanos());
-            return;
-        }
-        PacketCapture capture = run.capture();
-        if (capture != null && fault.kind().equals("replay")) {
-            // Replay to the original receivers and to one other host. Only encrypted clusters have replay protection.
-            if (!run.isEncrypted()) return;
-            capture.replayAll(null, null);
-            for (Host other : pick(1, random)) capture.replayAll(null, other.address());
-            return;
-        }
-        if (capture != null && fault.kind().equals("extreme-values")) {
-            // In an encrypted cluster, only a member could forge such packets.
-            if (run.isEncrypted()) return;
-            metrics.forged(sim.nowNanos());
-            capture.replayMutated((int) fault.amount(), random, new ExtremeValueMutator("sim0", random));
             return;
         }
         if (fault.kind().equals("churn")) {
@@ -130,10 +116,8 @@ final class FaultInjector {
                 if (random.nextInt(4) == 0 && size < 1_000) sim.command(host, new PublishRumor(bytes));
                 else {
                     Guarantee guarantee = random.nextBoolean() ? Guarantee.RELIABLE : Guarantee.FIFO;
-                    sim.command(
-                            host,
-                            new TopicCommand.Publish(
-                                    "t" + random.nextInt(3), guarantee, run.scenario().retentionMillis, bytes));
+                    String topic = "t" + random.nextInt(3);
+                    sim.command(host, new TopicCommand.Publish(topic, guarantee, RETENTION_MILLIS, bytes));
                 }
             }
             publish(fault, random, endNanos);

@@ -62,7 +62,6 @@ final class RunMetrics implements Observer {
     private final Set<String> sent = new HashSet<>(); // looked up, never iterated
     private final List<String> unexplained = new ArrayList<>();
     private @Nullable Timeline timeline;
-    private long forgedNanos = -1;
     private long[] bytesBefore = {};
     private long[] packetsBefore = {};
     private long[] receivedBefore = {};
@@ -80,20 +79,6 @@ final class RunMetrics implements Observer {
     /** Forwards crashes and samples to a timeline. */
     void setTimeline(Timeline timeline) {
         this.timeline = timeline;
-    }
-
-    /** Records that an attacker has injected forged packets. */
-    void forged(long nowNanos) {
-        forgedNanos = nowNanos;
-    }
-
-    /** Returns when an attacker last forged packets, or -1. */
-    long forgedNanos() {
-        return forgedNanos;
-    }
-
-    boolean isForged() {
-        return forgedNanos >= 0;
     }
 
     /** Records that a host can no longer send or receive, and starts timing its first failure declaration. */
@@ -314,7 +299,7 @@ final class RunMetrics implements Observer {
         String id = rumor.origin() + " " + rumor.id() + " "
                 + java.util.HexFormat.of().formatHex(rumor.payload());
         if (rumor.hops() == 0) sent.add(id);
-        if (!isForged() && !sent.contains(id)) violation("no-spurious-delivery", host + " received " + id);
+        if (!sent.contains(id)) violation("no-spurious-delivery", host + " received " + id);
         if (!delivered.add(host.index() + " " + host.boots() + " " + id))
             violation("no-duplicate-delivery", host + " received " + id + " again");
     }

@@ -48,11 +48,8 @@ public final class Scenario {
             "two-clusters",
             "networks",
             "address-reuse",
-            "swarm",
-            "leases",
-            "years",
+            "failover",
             "overload",
-            "hours",
             "month",
             "state-writers",
             "state-churn",
@@ -61,8 +58,7 @@ public final class Scenario {
             "state-joiner",
             "state-hot-key",
             "state-deletions",
-            "state-large",
-            "state-swarm");
+            "state-large");
 
     private static final long SECOND = 1_000_000_000L;
     private static final String NATIVE = "native";
@@ -96,9 +92,6 @@ public final class Scenario {
     /** Fraction of writes that wait for replication to all nodes. */
     final double awaitFraction;
 
-    /** How long members keep the messages of topics. */
-    final int retentionMillis;
-
     /** The expected size of a ring that all nodes open; 0 for no ring. */
     final int ringExpectedMembers;
 
@@ -111,9 +104,6 @@ public final class Scenario {
     final List<IpStack> ipStacks;
 
     final List<Fault> faults = new ArrayList<>();
-    /** The number of faults in the file, including those left out for this seed. */
-    final int listedFaults;
-
     final List<Workload> writes = new ArrayList<>();
     final Expectations expect;
 
@@ -139,7 +129,6 @@ public final class Scenario {
         protocolSettings = SettingsParser.protocolSettings(state);
         awaitFraction = state.number("await-fraction", 0, 0, 1);
         state.rejectUnknownKeys();
-        retentionMillis = (int) (root.nanos("retention", 600 * SECOND) / 1_000_000);
         ringExpectedMembers = root.integer("ring-expected-members", 0, 0, OpenRing.MAX_EXPECTED);
         if (clusters > 1 && ringExpectedMembers > 0)
             throw root.error("ring-expected-members requires clusters = 1, not " + clusters);
@@ -157,17 +146,13 @@ public final class Scenario {
         if (protocol != null && ipStacks.contains(IpStack.DUAL))
             throw network.error(protocol.name() + " does not support hosts with two addresses");
         link = readLink(network, seed);
-        List<Integer> without = root.integers("without");
-        List<ConfigSection> sections = root.sections("faults");
-        listedFaults = sections.size();
-        for (int i = 0; i < sections.size(); i++) {
-            Fault fault = Fault.read(sections.get(i), nodes); // null if the seed leaves it out
-            if (without.contains(i) || fault == null) continue;
+        for (ConfigSection section : root.sections("faults")) {
+            Fault fault = Fault.read(section, nodes); // null if the seed leaves it out
+            if (fault == null) continue;
             if (fault.atNanos() >= durationNanos)
-                throw sections.get(i)
-                        .error("'at' must be before the end of the run (" + durationNanos / SECOND + " s)");
+                throw section.error("'at' must be before the end of the run (" + durationNanos / SECOND + " s)");
             if (protocol != null && NATIVE_ONLY_FAULTS.contains(fault.kind()))
-                throw sections.get(i).error(protocol.name() + " does not support the fault " + fault.kind());
+                throw section.error(protocol.name() + " does not support the fault " + fault.kind());
             faults.add(fault);
         }
         for (ConfigSection section : root.sections("writes")) {

@@ -32,7 +32,6 @@ public final class ScenarioRun {
     private static final long SETTLE_NANOS = 5 * SECOND;
 
     private static final int MAX_SAMPLES = 10_000;
-    private static final int CAPTURED_PACKETS = 2_000;
 
     private final Scenario scenario;
     private final Simulation sim;
@@ -40,11 +39,9 @@ public final class ScenarioRun {
     private final RunMetrics runMetrics;
     private final FaultInjector faults;
     private final StateMetrics state;
-    private final DeliveryChecker deliveries;
-    private final @Nullable LeaseChecker leases;
+    private final @Nullable RingApplication ring;
     private final Ownership ownership = new Ownership();
     private final DailyUsage days;
-    private final @Nullable PacketCapture capture;
     private long bytesBeforeLastMinute;
     private long settledBytes;
     private long joinedAtNanos = -1;
@@ -64,21 +61,9 @@ public final class ScenarioRun {
         runMetrics = new RunMetrics(sim, factory, scenario.expect);
         sim.onEvent(runMetrics);
         sim.network().link(scenario.link);
-        deliveries = new DeliveryChecker(
-                sim, factory, scenario.retentionMillis, runMetrics::isForged, runMetrics::violation);
-        sim.onEvent(deliveries);
-        // Forged packets can make a voter promise anything.
-        leases = scenario.ringExpectedMembers == 0
-                ? null
-                : new LeaseChecker(sim, scenario.ringExpectedMembers, (invariant, detail) -> {
-                    if (!runMetrics.isForged()) runMetrics.violation(invariant, detail);
-                });
-        if (leases != null) sim.onEvent(leases);
+        ring = scenario.ringExpectedMembers == 0 ? null : new RingApplication(sim, scenario.ringExpectedMembers);
+        if (ring != null) sim.onEvent(ring);
         days = new DailyUsage(sim);
-        capture = scenario.faults.stream()
-                        .anyMatch(fault -> List.of("replay", "extreme-values").contains(fault.kind()))
-                ? PacketCapture.on(sim, CAPTURED_PACKETS)
-                : null;
         if (scenario.joinByName) every(DNS_REFRESH_NANOS, this::refreshDns);
         lastStartNanos = scenario.rampUpNanos;
         for (int i = 0; i < scenario.nodes; i++) addNode(i * scenario.rampUpNanos / scenario.nodes);
@@ -91,12 +76,11 @@ public final class ScenarioRun {
             if (fault.kind().equals("join")) lastStartNanos = Math.max(lastStartNanos, fault.endsNanos());
         }
         sim.at(lastStartNanos + SETTLE_NANOS, () -> settledBytes = bytesSent());
-        state = new StateMetrics(sim, runMetrics::violation, runMetrics::forgedNanos);
+        state = new StateMetrics(sim);
         // Long runs need fewer samples.
         long sampleNanos = Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES);
         if (!scenario.writes.isEmpty()) scheduleWrites(sampleNanos);
         every(sampleNanos, () -> runMetrics.sample(sampleNanos));
-        every(sampleNanos, () -> deliveries.sample(sampleNanos));
         every(Math.max(CONVERGENCE_CHECK_NANOS, sampleNanos / 20), this::checkConvergence);
         every(DailyUsage.DAY_NANOS, () -> days.sample(bytesSent()));
         if (scenario.durationNanos > 60 * SECOND)
@@ -151,7 +135,7 @@ public final class ScenarioRun {
 
     /** Returns the history of the ring; null if the scenario has none. */
     public @Nullable Ownership ownership() {
-        return leases == null ? null : ownership;
+        return ring == null ? null : ownership;
     }
 
     Simulation simulation() {
@@ -160,16 +144,6 @@ public final class ScenarioRun {
 
     NodeFactory nodes() {
         return factory;
-    }
-
-    /** Returns the packet capture, or null if no fault needs one. */
-    @Nullable
-    PacketCapture capture() {
-        return capture;
-    }
-
-    boolean isEncrypted() {
-        return scenario.encrypted || scenario.transport.tls() != null;
     }
 
     RunMetrics runMetrics() {
@@ -206,7 +180,6 @@ public final class ScenarioRun {
     /** Returns the result so far. End-of-run expectations are checked only if the end was reached. */
     public ScenarioResult finish() {
         runMetrics.finish();
-        state.finish();
         if (sim.nowNanos() >= scenario.durationNanos) checkExpectations();
         Map<String, @Nullable Object> metrics = new LinkedHashMap<>();
         metrics.put("detectionFirstSeconds", runMetrics.firstDetection.inSeconds());
@@ -239,7 +212,7 @@ public final class ScenarioRun {
         Map<String, Object> events = new LinkedHashMap<>();
         runMetrics.events.forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
         metrics.put("memberEvents", events);
-        if (leases != null) {
+        if (ring != null) {
             ownership.addMetrics(metrics);
             metrics.put("ownedSeconds", ownedAtNanos < 0 ? null : (ownedAtNanos - lastFaultNanos) / 1e9);
         }
@@ -279,7 +252,7 @@ public final class ScenarioRun {
         if (scenario.protocolSettings.persistState() && host.boots() > 1)
             sim.command(host, PersistedState.restore(sim.backup(host)));
         announceBothFamilies(host);
-        if (leases != null) leases.open(host);
+        if (ring != null) ring.open(host);
         if (scenario.joinByName) {
             sim.command(host, new MemberCommand.Join(List.of(SEED_NAME)));
             return;
@@ -307,7 +280,7 @@ public final class ScenarioRun {
     /** Makes a host leave gracefully, after it has handed off its keys. */
     void leave(Host host) {
         Runnable leave = () -> sim.command(host, new MemberCommand.Leave());
-        if (leases == null) leave.run();
+        if (ring == null) leave.run();
         else {
             CommandResult handOff = sim.command(host, new RingCommand.HandOff());
             handOff.whenDone(() -> {
@@ -348,8 +321,8 @@ public final class ScenarioRun {
                 && !scenario.writes.isEmpty()
                 && sinceQuiet(now) > 0
                 && state.isConverged(ScenarioRun::isMember)) stateConvergedAtNanos = now;
-        if (leases != null) ownership.sample(now, leases.owners());
-        if (leases != null && ownedAtNanos < 0 && now > lastFaultNanos && leases.isFullyOwned()) ownedAtNanos = now;
+        if (ring != null) ownership.sample(now, ring.owners());
+        if (ring != null && ownedAtNanos < 0 && now > lastFaultNanos && ring.isFullyOwned()) ownedAtNanos = now;
         boolean joining = joinedAtNanos < 0 && now >= lastStartNanos;
         boolean healing = now > lastFaultNanos && convergedAtNanos < 0;
         if (!joining && !healing || !viewsAreEqual()) return;
@@ -399,14 +372,10 @@ public final class ScenarioRun {
         expectWithin("joined-within", joinedAtNanos < 0 ? -1 : joinedAtNanos - lastStartNanos);
         expectWithin("converged-within", convergedAtNanos < 0 ? -1 : convergedAtNanos - lastFaultNanos);
         if (!scenario.writes.isEmpty()) {
-            // Forged packets may have written arbitrary state.
-            if (!runMetrics.isForged())
-                expectWithin(
-                        "state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
+            expectWithin("state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
             expectWithin("state-stale-at-most", state.maxStalenessNanos());
         }
-        if (!runMetrics.isForged()) expectWithin("owned-within", ownedAtNanos < 0 ? -1 : ownedAtNanos - lastFaultNanos);
-        deliveries.checkCompleteness();
+        expectWithin("owned-within", ownedAtNanos < 0 ? -1 : ownedAtNanos - lastFaultNanos);
         long up = sim.hosts().stream().filter(Host::isUp).count();
         expectAtMost("idle-bytes", (bytesSent() - bytesBeforeLastMinute) / 60.0 / Math.max(1, up));
         expectAtMost("growth", days.growth());

@@ -6,14 +6,13 @@ import java.util.Map;
 
 /**
  * Derives the salt of a random stream from the name of a scenario key or fault kind. A renamed key keeps the salt of
- * its former name, so that regression seeds and published results still reproduce.
+ * its former name, so that published results still reproduce.
  */
 final class SeedSalts {
     private static final Map<String, String> FORMER_NAMES = Map.ofEntries(
             entry("ramp-up", "start-over"),
             entry("join-by-name", "named"),
             entry("encrypted", "sealed"),
-            entry("history", "day"),
             entry("probe-interval", "probe"),
             entry("reap-failed-after", "forget-failed"),
             entry("interval", "period"),
@@ -26,8 +25,7 @@ final class SeedSalts {
             entry("drop-outbound", "mute"),
             entry("publish", "talk"),
             entry("wrong-seed", "mix-up"),
-            entry("block-udp", "no-datagrams"),
-            entry("extreme-values", "extremes"));
+            entry("block-udp", "no-datagrams"));
 
     private SeedSalts() {}
 

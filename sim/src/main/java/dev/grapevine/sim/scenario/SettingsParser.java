@@ -81,7 +81,7 @@ final class SettingsParser {
                 ProtocolSettings.DEFAULT.bufferBytes(),
                 defaults.topicBufferBytes(),
                 (long) bytes,
-                section.nanos("history", defaults.historyNanos()),
+                defaults.historyNanos(),
                 persistent);
     }
 

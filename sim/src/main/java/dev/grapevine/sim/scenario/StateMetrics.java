@@ -2,7 +2,6 @@ package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Input;
-import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.SelfChanged;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
@@ -24,21 +23,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Observes replicated state. Measures staleness and traffic, and checks two invariants: a deleted or overwritten value
- * never reappears, and a replication wait never completes while a member of the writer's view lacks the update.
- */
+/** Measures the delays, the staleness and the traffic of replicated state. */
 final class StateMetrics implements Observer {
-    private record Wait(LocalWrite update, CommandResult reply, long sinceNanos) {}
+    private record Wait(CommandResult reply, long sinceNanos) {}
+
+    private record Dot(Origin origin, long version) {}
 
     private final Simulation sim;
-    private final BiConsumer<String, String> onViolation;
-    private final LongSupplier forgedNanos;
-    private final StateHistory history;
+    private final Map<Dot, Long> writeTimes = new HashMap<>(); // looked up, never iterated
     private final Samples delays = new Samples();
     private final Samples staleness = new Samples();
     private final Samples bytesPerSecond = new Samples();
@@ -52,15 +47,8 @@ final class StateMetrics implements Observer {
     private boolean generationChanged; // the node moved to a new generation
     private boolean restoring; // restored values are not new
 
-    /**
-     * @param onViolation receives the name of a violated invariant and the details
-     * @param forgedNanos when an attacker last forged packets; -1 for never
-     */
-    StateMetrics(Simulation sim, BiConsumer<String, String> onViolation, LongSupplier forgedNanos) {
-        history = new StateHistory(() -> forgedNanos.getAsLong() >= 0);
-        this.forgedNanos = forgedNanos;
+    StateMetrics(Simulation sim) {
         this.sim = sim;
-        this.onViolation = onViolation;
     }
 
     /** Sets the listener for local writes. */
@@ -69,8 +57,8 @@ final class StateMetrics implements Observer {
     }
 
     /** Tracks a wait for the replication of an update to all nodes. */
-    void trackWait(Host host, LocalWrite update, CommandResult reply) {
-        waits.computeIfAbsent(host, absent -> new ArrayList<>()).add(new Wait(update, reply, sim.nowNanos()));
+    void trackWait(Host host, CommandResult reply) {
+        waits.computeIfAbsent(host, absent -> new ArrayList<>()).add(new Wait(reply, sim.nowNanos()));
     }
 
     @Override
@@ -94,7 +82,7 @@ final class StateMetrics implements Observer {
         if (generationChanged) recordReissued(atNanos, host);
         for (LocalWrite update : updates) {
             writeCount++;
-            history.recordWrite(update, changes, atNanos);
+            writeTimes.put(new Dot(update.origin(), update.version()), atNanos);
             writeListener.accept(host, update);
         }
         if (!changes.isEmpty()) onVisibleChanges(atNanos, host);
@@ -105,8 +93,8 @@ final class StateMetrics implements Observer {
         for (int i = pending.size() - 1; i >= 0; i--) {
             if (!pending.get(i).reply.isDone()) continue;
             Wait wait = pending.remove(i);
-            if (wait.reply.rejectionReason() == null && wait.reply.result() instanceof ReplicationProgress progress)
-                onWaitCompleted(host, wait, progress);
+            if (wait.reply.rejectionReason() == null && wait.reply.result() instanceof ReplicationProgress)
+                waitTimes.add(sim.nowNanos() - wait.sinceNanos);
         }
     }
 
@@ -118,8 +106,7 @@ final class StateMetrics implements Observer {
             for (Sibling value : change.after().siblings())
                 if (value.origin().equals(replica.sharedOrigin())
                         || value.origin().equals(replica.nodeStateOrigin()))
-                    history.recordWrite(
-                            new LocalWrite(change.key(), value.origin(), value.version()), changes, atNanos);
+                    writeTimes.put(new Dot(value.origin(), value.version()), atNanos);
     }
 
     private void onVisibleChanges(long atNanos, Host host) {
@@ -131,38 +118,18 @@ final class StateMetrics implements Observer {
                         && !value.origin().equals(replica.sharedOrigin())
                         && !value.origin().equals(replica.nodeStateOrigin())
                         && !change.before().siblings().contains(value)) {
-                    long writtenAt = history.writtenAtNanos(value.origin(), value.version());
+                    long writtenAt = writtenAtNanos(value.origin(), value.version());
                     if (writtenAt > 0) delays.add(atNanos - writtenAt);
                 }
-            var current = replica.store().get(change.key());
-            String resurrected =
-                    current == null ? null : history.findResurrected(replica.store(), change.key(), current);
-            if (resurrected != null) onViolation.accept("no-resurrection", host + ": " + resurrected);
         }
     }
 
-    private void onWaitCompleted(Host host, Wait wait, ReplicationProgress progress) {
-        waitTimes.add(sim.nowNanos() - wait.sinceNanos);
-        if (!(SimulatedTls.unwrap(host) instanceof NodeMachine writer)) return;
-        // Without encryption, an attacker can forge any member's acknowledgement of a pending wait.
-        if (wait.sinceNanos <= forgedNanos.getAsLong()) return;
-        Origin origin = wait.update.origin();
-        if (!origin.shared() && !origin.equals(writer.state().nodeStateOrigin()))
-            return; // reissued under a new generation
-        for (Member member : writer.membership().members()) {
-            StateReplica replica = replica(sim.hosts().get(NodeFactory.host(member.name())));
-            // Skip members that have restarted: the acknowledgement came from their previous generation.
-            if (replica == null
-                    || !progress.members().contains(member.name())
-                    || replica.nodeStateOrigin().runId() != member.generation()) continue;
-            if (!history.has(replica.store(), wait.update))
-                onViolation.accept(
-                        "no-premature-ack",
-                        host + " reported " + wait.update + " as replicated, but " + member.name() + " lacks it");
-        }
+    /** Returns the time of a write, or 0 if it is unknown. */
+    private long writtenAtNanos(Origin origin, long version) {
+        return writeTimes.getOrDefault(new Dot(origin, version), 0L);
     }
 
-    /** Checks the state of all hosts. */
+    /** Samples the traffic and the staleness of all hosts. */
     void sample(long nanos) {
         Map<Origin, Long> newest = new TreeMap<>();
         List<StateStore> stores = new ArrayList<>();
@@ -184,7 +151,7 @@ final class StateMetrics implements Observer {
             for (Map.Entry<Origin, Long> entry : newest.entrySet()) {
                 long seen = store.visibleVersion(entry.getKey());
                 if (seen >= entry.getValue()) continue;
-                long writtenAt = history.writtenAtNanos(entry.getKey(), seen + 1);
+                long writtenAt = writtenAtNanos(entry.getKey(), seen + 1);
                 if (writtenAt > 0) oldest = Math.min(oldest, writtenAt);
             }
         staleness.add(sim.nowNanos() - oldest);
@@ -207,15 +174,6 @@ final class StateMetrics implements Observer {
             first = hash;
         }
         return true;
-    }
-
-    /** Checks all visible values for resurrection at the end of the run. */
-    void finish() {
-        for (Host host : sim.hosts()) {
-            StateReplica replica = replica(host);
-            String resurrected = replica == null ? null : history.findResurrected(replica.store());
-            if (resurrected != null) onViolation.accept("no-resurrection", host + ": " + resurrected);
-        }
     }
 
     /** Returns the maximum time for which a node lacked an update, in nanoseconds, sampled every second. */

@@ -95,7 +95,7 @@ final class WorkloadRunner {
         after(0, () -> {
             if (!host.isUp()) return;
             var wait = new StateCommand.AwaitReplication(update, -1);
-            metrics.trackWait(host, update, sim.command(host, wait));
+            metrics.trackWait(host, sim.command(host, wait));
         });
     }
 

@@ -1,6 +1,3 @@
-/**
- * Scenarios: a cluster, a network, a fault schedule and invariants. This package runs and measures them, searches for
- * failing seeds and shrinks failing runs.
- */
+/** Scenarios: a cluster, a network, a fault schedule and goals. This package runs and measures them. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.sim.scenario;

@@ -8,6 +8,7 @@ import dev.grapevine.membership.Profile;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.TestRuns;
 import dev.grapevine.sim.internal.Rng;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MembershipSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ScenarioTest {
+    private static final long SECOND = 1_000_000_000L;
+
     @TempDir
     Path folder;
 
@@ -49,26 +51,54 @@ class ScenarioTest {
         assertThat(scenario.nodes()).isPositive();
     }
 
-    static LongStream leaseSeeds() {
-        return TestRuns.seeds(1, 4, 10);
+    @Test
+    @Tag("slow")
+    void theFailoversOfARingAreMeasured() {
+        ScenarioRun run = new ScenarioRun(Scenario.read("failover", 1, Map.of()));
+        assertThat(run.run().violations()).isEmpty();
+        assertThat(run.ownership().failovers())
+                .allMatch(failover -> failover.seconds() != null)
+                .extracting(Ownership.Failover::cause)
+                .contains("stopped", "paused");
+    }
+
+    @Test
+    @Tag("slow")
+    void anOldBackupDoesNotBringDeletedKeysBack() throws IOException {
+        String source = file("""
+                nodes = 4
+                duration = 90s
+                state { persistent = true }
+                writes = [{ at = 3s, over = 1s, keys = 50 }, { at = 20s, over = 1s, keys = 40, delete-fraction = 1 }]
+                faults = [{ kind = backup, at = 12s, for = 50s, hosts = 2 }]
+                expect { state-converged-within = 20s }
+                """);
+        ScenarioRun run = new ScenarioRun(Scenario.read(source, 1, Map.of()));
+        run.runUntilNanos(11 * SECOND);
+        assertThat(run.finish().metrics()).containsEntry("stateKeys", 50);
+        run.runUntilNanos(61 * SECOND);
+        assertThat(run.finish().metrics()).containsEntry("stateKeys", 10).containsEntry("stateTombstones", 0);
+
+        assertThat(run.run().violations()).isEmpty();
+        assertThat(run.simulation().hosts()).filteredOn(host -> host.boots() == 2).hasSize(2);
+        assertThat(run.simulation().hosts())
+                .allMatch(host -> ((NodeMachine) host.machine()).state().store().size() == 10);
     }
 
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("leaseSeeds")
+    @ValueSource(longs = {1, 2, 3})
     @Tag("slow")
-    void noKeyHasTwoOwnersUnderRandomFaults(long seed) {
-        assertThat(new ScenarioRun(Scenario.read("leases", seed, Map.of()))
-                        .run()
-                        .violations())
-                .isEmpty();
-    }
-
-    /** Regression seeds that once violated an invariant. */
-    @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {284, 340, 549, 4554, 4599, 4621, 5083, 10889, 98413})
-    @Tag("slow")
-    void yearsScenarioPassesOnRegressionSeeds(long seed) {
-        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations())
+    void replicasConvergeAfterAProcessHasRunWithACopyOfADiskDuringAPartition(long seed) throws IOException {
+        String source = file("""
+                nodes = 4
+                seeds = 3
+                duration = 120s
+                state { persistent = true }
+                writes = [{ at = 3s, for = 50s, every = 5s, delete-fraction = 0.3 }]
+                faults = [{ kind = clone, at = 15s, for = 30s }, { kind = partition, at = 20s, for = 20s, hosts = 2 }]
+                expect { converged-within = 1m, state-converged-within = 1m }
+                """);
+        assertThat(new ScenarioRun(Scenario.read(source, seed, Map.of())).run().violations())
                 .isEmpty();
     }
 
@@ -127,11 +157,12 @@ class ScenarioTest {
     }
 
     @Test
-    void overridingOneRangeLeavesOtherSamplesUnchanged() {
-        Scenario scenario = Scenario.read("swarm", 1, Map.of());
-        assertThat(scenario.link).isEqualTo(Scenario.read("swarm", 1, Map.of()).link);
-        assertThat(scenario.link).isNotEqualTo(Scenario.read("swarm", 2, Map.of()).link);
-        Scenario set = Scenario.read("swarm", 1, Map.of("network.loss", "0.5"));
+    void overridingOneRangeLeavesOtherSamplesUnchanged() throws IOException {
+        String source = file("network { latency { model = log-normal, median = [100us, 20ms] }, loss = [0, 0.05] }");
+        Scenario scenario = Scenario.read(source, 1, Map.of());
+        assertThat(scenario.link).isEqualTo(Scenario.read(source, 1, Map.of()).link);
+        assertThat(scenario.link).isNotEqualTo(Scenario.read(source, 2, Map.of()).link);
+        Scenario set = Scenario.read(source, 1, Map.of("network.loss", "0.5"));
         assertThat(set.link.latency()).isEqualTo(scenario.link.latency());
     }
 
@@ -152,10 +183,17 @@ class ScenarioTest {
     /** A joining node fails if its only seed is permanently unreachable, and succeeds if it has several. */
     @ParameterizedTest
     @CsvSource({"1, false", "3, true"})
-    void joiningNeedsAReachableSeed(int seeds, boolean passes) {
-        Map<String, String> small = Map.of("seeds", "" + seeds, "nodes", "2", "without", "[10, 11]");
-        assertThat(new ScenarioRun(Scenario.read("swarm", 1258, small)).run().passed())
-                .isEqualTo(passes);
+    void joiningNeedsAReachableSeed(int seeds, boolean passes) throws IOException {
+        String source = file("""
+                nodes = 3
+                duration = 40s
+                faults = [{ kind = join, at = 10s }]
+                expect { converged-within = 25s }
+                """);
+        ScenarioRun run = new ScenarioRun(Scenario.read(source, 1, Map.of("seeds", "" + seeds)));
+        run.runUntilNanos(5 * SECOND);
+        run.simulation().powerOff(run.simulation().hosts().getFirst());
+        assertThat(run.run().passed()).isEqualTo(passes);
     }
 
     @Test
@@ -264,63 +302,12 @@ class ScenarioTest {
     }
 
     @Test
-    void seedSearchReportsAHungMachine() throws Exception {
-        // With a timeout of 0 ms, every run appears to hang.
-        SeedSearch.Counterexample found =
-                new SeedSearch("swarm", Map.of(), 0).run(7, 1, 1, new AtomicBoolean(), done -> {});
-        assertThat(found).isNotNull();
-        assertThat(found.seed()).isEqualTo(7);
-        assertThat(found.outcome().violations())
-                .extracting(Violation::invariant)
-                .containsExactly("machine-hangs");
-    }
-
-    @Test
     @Tag("slow")
     void theSameSeedHasTheSameHash() {
-        long first = new ScenarioRun(Scenario.read("swarm", 5, Map.of())).run().hash();
-        assertThat(new ScenarioRun(Scenario.read("swarm", 5, Map.of())).run().hash())
+        Map<String, String> small = Map.of("nodes", "8");
+        long first = new ScenarioRun(Scenario.read("state-churn", 5, small)).run().hash();
+        assertThat(new ScenarioRun(Scenario.read("state-churn", 5, small)).run().hash())
                 .isEqualTo(first);
-    }
-
-    @Test
-    @Tag("slow")
-    void seedSearchFindsAndShrinksAViolation() throws Exception {
-        String source = file("""
-                nodes = 16
-                duration = 40s
-                faults = [
-                  { kind = gossip, at = 5s }
-                  { kind = power-off, at = 10s, hosts = 2 }
-                  { kind = pause, at = 12s, for = 1s }
-                ]
-                expect { detect-median = 500ms }
-                """);
-        SeedSearch search = new SeedSearch(source, Map.of());
-        SeedSearch.Counterexample found = search.run(1, 4, 2, new AtomicBoolean(), done -> {});
-        assertThat(found).isNotNull();
-        assertThat(found.seed()).isEqualTo(1);
-        assertThat(found.settings()).containsEntry("without", "[0, 2]");
-        assertThat(Integer.parseInt(found.settings().getOrDefault("nodes", "16")))
-                .isLessThan(16);
-        assertThat(found.outcome().violations().getFirst().invariant()).isEqualTo("detect-median");
-        ScenarioResult replay = new ScenarioRun(Scenario.read(source, found.seed(), found.settings())).run();
-        assertThat(replay.hash()).isEqualTo(found.outcome().hash());
-    }
-
-    @Test
-    @Tag("slow")
-    void aNodeThatHasLeftNeedsNoMoreMessages() throws IOException {
-        String source = file("""
-                nodes = 3
-                duration = 40m
-                faults = [
-                  { kind = publish, at = 6m, for = 10m, every = 5s }
-                  { kind = leave, at = 10m, hosts = 1 }
-                ]
-                """);
-        assertThat(new ScenarioRun(Scenario.read(source, 3, Map.of())).run().violations())
-                .isEmpty();
     }
 
     @Test
@@ -334,15 +321,18 @@ class ScenarioTest {
                 faults = [
                   { kind = publish, at = 6m, for = 10m, every = 10s }
                   { kind = clock, at = 12m, for = 5m, seconds = -100000, hosts = 2 }
-                  { kind = replay, at = 30m }
                   { kind = suspend, at = 35m, for = 5m }
                   { kind = clone, at = 42m, for = 10s }
                   { kind = restart, at = 45m, down = 1s }
                 ]
                 expect { converged-within = 1m, idle-bytes = 400, memory-ratio = 5 }
                 """);
-        assertThat(new ScenarioRun(Scenario.read(source, 3, Map.of())).run().violations())
-                .isEmpty();
+        ScenarioRun run = new ScenarioRun(Scenario.read(source, 3, Map.of()));
+        PacketCapture attacker = PacketCapture.on(run.simulation(), 2_000);
+        run.runUntilNanos(30 * 60 * SECOND);
+        attacker.replayAll(null, null);
+        attacker.replayAll(null, run.simulation().hosts().getLast().address());
+        assertThat(run.run().violations()).isEmpty();
     }
 
     @Test
@@ -371,18 +361,6 @@ class ScenarioTest {
         run.onEvent(new Transcript(lines::add, -1));
         run.run();
         return lines;
-    }
-
-    static LongStream searchSeeds() {
-        return TestRuns.seeds(1, 1, 100);
-    }
-
-    @ParameterizedTest(name = "-Dgrapevine.seed={0}")
-    @MethodSource("searchSeeds")
-    @Tag("slow")
-    void invariantsHoldUnderRandomFaults(long seed) {
-        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations())
-                .isEmpty();
     }
 
     @Test

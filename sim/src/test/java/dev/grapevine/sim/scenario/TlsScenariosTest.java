@@ -26,7 +26,7 @@ class TlsScenariosTest {
 
     @Tag("nightly")
     @ParameterizedTest
-    @CsvSource({"networks, 20", "years, 20", "leases, 5", "two-clusters, 1"})
+    @CsvSource({"networks, 20", "failover, 5", "two-clusters, 1"})
     void withManySeeds(String scenario, int seeds) {
         for (int seed = 1; seed <= seeds; seed++)
             assertThat(new ScenarioRun(Scenario.read(scenario, seed, Map.of("tls", "true")))

@@ -20,8 +20,26 @@ class DeterminismIT {
     }
 
     private static String traceHash() {
-        return Long.toHexString(
-                new ScenarioRun(Scenario.read("swarm", 9, Map.of())).run().hash());
+        String scenario = """
+                nodes = 20, seeds = 3, ramp-up = 2s, duration = 120s
+                network {
+                  latency { model = log-normal, median = 5ms, sigma = 0.5 }
+                  jitter = 2ms, loss = 0.03, duplicate = 0.03, reorder = 0.05, corrupt = 0.005
+                }
+                faults = [
+                  { kind = publish, at = 10s, for = 60s }
+                  { kind = churn, at = 10s, for = 30s, every = 5s, down = 3s }
+                  { kind = partition, at = 20s, for = 20s }
+                  { kind = drift, at = 5s, hosts = 2, ppm = 30000 }
+                  { kind = pause, at = 45s, for = 10s }
+                  { kind = slow, at = 30s, for = 20s }
+                  { kind = move, at = 50s }
+                  { kind = join, at = 55s, hosts = 3 }
+                ]
+                """;
+        return Long.toHexString(new ScenarioRun(Scenario.read("faults", scenario, 9, Map.of()))
+                .run()
+                .hash());
     }
 
     @Test

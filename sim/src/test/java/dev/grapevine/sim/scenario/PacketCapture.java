@@ -66,8 +66,10 @@ public final class PacketCapture implements Observer {
      * Replays mutated copies of {@code count} random datagrams from the last ten seconds to their original
      * destinations. Older ones are left out, because without encryption nodes cannot distinguish them from new
      * messages.
+     *
+     * @return the number of datagrams replayed
      */
-    public void replayMutated(int count, RandomGenerator random, UnaryOperator<byte[]> mutator) {
+    public int replayMutated(int count, RandomGenerator random, UnaryOperator<byte[]> mutator) {
         long from = simulation.nowNanos() - RECENT_NANOS;
         List<Captured> recent =
                 captured.stream().filter(datagram -> datagram.atNanos >= from).toList();
@@ -75,5 +77,6 @@ public final class PacketCapture implements Observer {
             Captured datagram = recent.get(random.nextInt(recent.size()));
             simulation.inject(datagram.from, datagram.to, ByteBuffer.wrap(mutator.apply(datagram.bytes.clone())));
         }
+        return recent.isEmpty() ? 0 : count;
     }
 }

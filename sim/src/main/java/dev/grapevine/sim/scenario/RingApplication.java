@@ -13,17 +13,10 @@ import dev.grapevine.sim.Simulation;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 
-/**
- * Opens a ring with a quorum on every process and plays its application. Checks that no slot ever has two owners, and
- * that fencing tokens grow with every change of owner.
- */
-final class LeaseChecker implements Observer {
+/** Opens a ring with a quorum on every process, plays its application, and tracks which slots each process owns. */
+final class RingApplication implements Observer {
     private static final String RING = "ring";
-
-    /** Tokens are checked for every so many slots. */
-    private static final int TOKEN_SAMPLE_STEP = 257;
 
     /** What one process owns. */
     private static final class Holder {
@@ -31,25 +24,19 @@ final class LeaseChecker implements Observer {
         Assignment owned = Assignment.NONE;
         Deadline until = Deadline.PAST;
         long revocation;
-        boolean hasGained; // during the present input
 
         Holder(Host host) {
             this.host = host;
         }
     }
 
-    private record Tenure(Holder owner, long token) {}
-
     private final Simulation sim;
     private final RingSettings settings;
-    private final BiConsumer<String, String> onViolation;
     private final Map<Integer, Holder> running = new TreeMap<>();
-    private final Map<Integer, Tenure> tenures = new TreeMap<>(); // by slot
 
-    LeaseChecker(Simulation sim, int expectedMembers, BiConsumer<String, String> onViolation) {
+    RingApplication(Simulation sim, int expectedMembers) {
         this.sim = sim;
         this.settings = RingSettings.of(expectedMembers);
-        this.onViolation = onViolation;
     }
 
     /** Opens the ring on a process that has just started. */
@@ -72,42 +59,13 @@ final class LeaseChecker implements Observer {
             case RingEvent.CallArbiter call -> {} // these nodes have none
             case RingEvent.GroupChanged changed -> {}
             case RingEvent.Changed changed -> {
-                holder.hasGained |= !changed.owned().equals(holder.owned);
                 holder.owned = changed.owned();
                 if (changed.revocation() != holder.revocation)
                     sim.command(host, new RingCommand.Released(RING, changed.revocation()));
                 holder.revocation = changed.revocation();
             }
-            case RingEvent.Renewed(String ring, Deadline until) -> {
-                holder.hasGained |= !isLeased(holder);
-                holder.until = until;
-            }
+            case RingEvent.Renewed(String ring, Deadline until) -> holder.until = until;
             case RingEvent.PersistToken(long token) -> sim.command(host, new RingCommand.TokenPersisted(token));
-        }
-    }
-
-    @Override
-    public void handled(long atNanos, Host host) {
-        Holder holder = running.get(host.index());
-        if (holder == null || !holder.hasGained) return;
-        holder.hasGained = false;
-        if (!isLeased(holder)) return;
-        Slots slots = holder.owned.slots();
-        for (Holder other : running.values())
-            if (!other.equals(holder)
-                    && isLeased(other)
-                    && !slots.minus(other.owned.slots()).equals(slots))
-                onViolation.accept("single-owner", host + " and " + other.host + " own the same keys");
-        for (int slot = 0; slot < Slots.COUNT; slot += TOKEN_SAMPLE_STEP) {
-            if (!slots.contains(slot)) continue;
-            long token = holder.owned.token(slot);
-            Tenure last = tenures.put(slot, new Tenure(holder, token));
-            if (last != null && (last.owner.equals(holder) ? token < last.token : token <= last.token)) {
-                onViolation.accept(
-                        "fencing-tokens-grow",
-                        host + " has the token " + token + " after " + last.owner.host + " had " + last.token);
-                return;
-            }
         }
     }
 
