@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** Records who holds what: keys of rings, locks, and runs of jobs. */
+/** Records who holds what: keys of rings, locks, and runs of jobs. Thread-safe, for the listeners of a real node. */
 final class Claims {
     /** The token of a key in a ring without a quorum. */
     static final long NO_TOKEN = 0;
@@ -46,7 +46,7 @@ final class Claims {
     private final List<Claim> claims = new ArrayList<>();
 
     /** @param token returns the token while the process holds the resource */
-    Claim add(Instance instance, String resource, Supplier<OptionalLong> token) {
+    synchronized Claim add(Instance instance, String resource, Supplier<OptionalLong> token) {
         claims.removeIf(claim -> !claim.instance.isRunning());
         Claim claim = new Claim(instance, resource, token);
         claims.add(claim);
@@ -59,11 +59,11 @@ final class Claims {
     }
 
     /** Records the end of a claim, without asking whether it still held. */
-    void remove(Claim claim) {
+    synchronized void remove(Claim claim) {
         if (claims.remove(claim)) release(claim);
     }
 
-    void sample(Instance instance) {
+    synchronized void sample(Instance instance) {
         for (Claim claim : List.copyOf(claims)) if (claim.instance == instance) sample(claim);
     }
 

@@ -22,6 +22,9 @@ public final class Guarantees {
     /** The invariant that an exception violates, such as a failed assertion in a machine. */
     public static final String NO_EXCEPTION = "no-exception";
 
+    /** Among real processes, the members that run the workloads have this tag, with itself as its value. Agents lack it. */
+    public static final String TAG = "workloads";
+
     /** All invariants but {@link #NO_EXCEPTION}. */
     public static final List<Invariant> INVARIANTS = Stream.of(
                     RingInvariants.ALL,

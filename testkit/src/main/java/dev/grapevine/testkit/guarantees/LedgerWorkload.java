@@ -71,7 +71,8 @@ final class LedgerWorkload implements Workload {
             hasBurst = true; // so much that a new member needs seconds to catch up
             for (int i = instance.pick(List.of(150, 1_100)); i > 0; i--) append(instance, 900);
         }
-        if (instance.random().nextInt(3) > 0) return;
+        // The ledger only grows, which must not look like a leak after hours.
+        if (instance.random().nextInt(instance.history().setup().has(Option.REAL_PROCESSES) ? 15 : 3) > 0) return;
         Reach reach = instance.pick(List.of(Reach.values()));
         boolean flushes = instance.pod().disk() != Pod.NO_DISK && instance.random().nextInt(3) == 0;
         String key = instance.unique("k");

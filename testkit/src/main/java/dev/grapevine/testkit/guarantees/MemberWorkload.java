@@ -7,6 +7,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.testkit.faults.ForeignPods;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup.Option;
 import dev.grapevine.testkit.history.Workload;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -70,8 +71,13 @@ final class MemberWorkload implements Workload {
                 instance.node().members().stream().filter(member -> member.status() == Status.FAILED).count()));
     }
 
+    /** Returns the live members that run the workloads. */
     static List<String> liveMembers(Instance instance) {
-        return instance.node().members().stream().filter(Member::isLive).map(Member::name).toList();
+        boolean isReal = instance.history().setup().has(Option.REAL_PROCESSES);
+        return instance.node().members().stream()
+                .filter(member -> member.isLive() && (!isReal || member.tags().asMap().containsKey(Guarantees.TAG)))
+                .map(Member::name)
+                .toList();
     }
 
     /** Returns whether the final reads were made in a cluster that had been healthy for long enough. */

@@ -120,6 +120,7 @@ final class RpcWorkload implements Workload {
     }
 
     private static Query<String, String> query(Instance instance) {
-        return instance.node().query("load", Codec.STRING, Codec.STRING);
+        Query<String, String> query = instance.node().query("load", Codec.STRING, Codec.STRING);
+        return instance.history().setup().has(Option.REAL_PROCESSES) ? query.tag(Guarantees.TAG, Guarantees.TAG) : query;
     }
 }

@@ -52,7 +52,8 @@ final class Tenure {
                 } else
                     for (Tenure later : tenures.reversed()) {
                         if (later == known) break;
-                        if (later.from <= holds.since()) known.overlapped = later;
+                        // A real process may have been slow to record a gain that came before this tenure.
+                        if (known.from <= later.since && later.from <= holds.since()) known.overlapped = later;
                     }
             } else if (event.fact() instanceof Claims.Releases releases) {
                 Tenure ended = open.remove(List.of(event.instance(), releases.resource(), releases.token()));

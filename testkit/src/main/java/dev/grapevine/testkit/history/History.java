@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that has happened in one run: its processes, what they recorded, and what was done to them. Times are
- * seconds since it began. Not thread-safe.
+ * seconds since it began. Not thread-safe, except as {@link HistoryWriter#forwardTo} says.
  */
 public final class History {
     /** The time of what has not happened. */
@@ -35,7 +36,7 @@ public final class History {
     final List<Disturbance> active = new ArrayList<>(); // may still have some that have ended
     final List<Period> calmPeriods = new ArrayList<>();
     final List<Period> recoveries = new ArrayList<>();
-    Consumer<Event<?>> listener = event -> {};
+    @Nullable Consumer<Event<?>> destination;
     double end = NEVER;
 
     History(Setup setup, DoubleSupplier clock) {
@@ -43,24 +44,31 @@ public final class History {
         this.clock = clock;
     }
 
-    void add(Instance instance, Object fact) {
+    synchronized void add(Instance instance, Object fact) {
         if (end != NEVER || !instance.isRunning()) return;
         Event<?> event = new Event<>(now(), instance, fact);
-        events.add(event);
-        eventsByType.computeIfAbsent(fact.getClass(), type -> new ArrayList<>()).add(event);
         apply(instance, fact, event.at());
-        listener.accept(event);
+        if (destination == null) keep(event);
+        else {
+            eventsByType.put(fact.getClass(), List.of(event));
+            destination.accept(event);
+        }
+    }
+
+    private void keep(Event<?> event) {
+        events.add(event);
+        eventsByType.computeIfAbsent(event.fact().getClass(), type -> new ArrayList<>()).add(event);
+        if (event.fact() instanceof Call.Invoked(Object operation)) {
+            Call<?> call = new Call<>(event.instance(), operation, event.at());
+            event.instance().calls.add(call);
+            callsByType.computeIfAbsent(operation.getClass(), type -> new ArrayList<>()).add(call);
+        } else if (event.fact() instanceof Call.Completed completed)
+            event.instance().calls.get(completed.number()).end(event.at(), completed.failure());
     }
 
     private void apply(Instance instance, Object fact, double at) {
         switch (fact) {
-            case Call.Invoked(Object operation) -> {
-                Call<?> call = new Call<>(instance, operation, at);
-                instance.calls.add(call);
-                callsByType.computeIfAbsent(operation.getClass(), type -> new ArrayList<>()).add(call);
-                if (operation instanceof Lifecycle.Leave) instance.leavingAt = at;
-            }
-            case Call.Completed completed -> instance.calls.get(completed.number()).end(at, completed.failure());
+            case Call.Invoked(Lifecycle.Leave leave) -> instance.leavingAt = at;
             case Lifecycle.Ready ready -> instance.readyAt = at;
             case Lifecycle.Frozen frozen -> instance.freezes.add(new Period(at, NEVER));
             case Lifecycle.Resumed resumed -> instance.freezes.add(new Period(instance.freezes.removeLast().from(), at));
@@ -99,7 +107,7 @@ public final class History {
 
     /** Returns the events whose facts have exactly this class, in their order. */
     @SuppressWarnings("unchecked") // indexed by that class
-    public <T> List<Event<T>> events(Class<T> type) {
+    public synchronized <T> List<Event<T>> events(Class<T> type) {
         return (List<Event<T>>) (List<?>) Collections.unmodifiableList(eventsByType.getOrDefault(type, List.of()));
     }
 

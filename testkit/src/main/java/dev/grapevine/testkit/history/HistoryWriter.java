@@ -21,9 +21,13 @@ public final class HistoryWriter {
         return history;
     }
 
-    /** Passes each later event to a listener, which may send it to another process. */
-    public void onEvent(Consumer<Event<?>> listener) {
-        history.listener = listener;
+    /**
+     * Sends all events to a destination, one at a time, for a process whose history is put together elsewhere. Call it
+     * before the first event. This history then does not grow: it keeps the last event of each type, and no calls. Any
+     * thread may use the methods that {@link Instance} has for workloads.
+     */
+    public void forwardTo(Consumer<Event<?>> destination) {
+        history.destination = destination;
     }
 
     /**

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +34,11 @@ public final class Instance {
     final List<Call<?>> calls = new ArrayList<>();
     final List<Period> freezes = new ArrayList<>();
     @Nullable Grapevine node;
-    double readyAt = History.NEVER;
-    double leavingAt = History.NEVER;
+    volatile double readyAt = History.NEVER;
+    volatile double leavingAt = History.NEVER;
     double endedAt = History.NEVER;
-    private int names;
+    private final AtomicInteger names = new AtomicInteger();
+    private int invocations; // guarded by history
 
     Instance(History history, int id, Pod pod, @Nullable Grapevine node, Scheduler scheduler) {
         this.history = history;
@@ -78,7 +80,7 @@ public final class Instance {
 
     /** Returns a word with this prefix that occurs only once in the history. */
     public String unique(String prefix) {
-        return prefix + id + "_" + names++;
+        return prefix + id + "_" + names.getAndIncrement();
     }
 
     /** Adds an immutable value to the history, unless this process has ended. */
@@ -88,8 +90,11 @@ public final class Instance {
 
     /** Records an operation and how it ends, and returns its future. */
     public <R> CompletableFuture<R> call(Object operation, Supplier<CompletableFuture<R>> invocation) {
-        int number = calls.size();
-        record(new Call.Invoked(operation));
+        int number;
+        synchronized (history) {
+            number = invocations++;
+            record(new Call.Invoked(operation));
+        }
         return invocation.get().whenComplete((result, error) ->
                 record(new Call.Completed(number, operation, error == null ? null : Call.Failure.of(error))));
     }
