@@ -1,7 +1,6 @@
 package dev.grapevine.system.soak;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.caffeine.ClusterCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,20 +14,23 @@ import java.util.concurrent.ThreadLocalRandom;
 final class CacheLoad {
     private static final long MAX_STALE_NANOS = 5_000_000_000L;
 
-    private final Journal journal;
+    private final Tasks tasks;
+    private final String ownHost;
     private final Path database;
     private final ClusterCache<String, Long> cache;
     private boolean isStopped;
 
-    CacheLoad(Grapevine node, Journal journal, Path database) {
-        this.journal = journal;
+    CacheLoad(Tasks tasks, String ownHost, Path database) {
+        this.tasks = tasks;
+        this.ownHost = ownHost;
         this.database = database;
-        cache = ClusterCache.of(node, "rows", Caffeine.newBuilder().<String, Long>build());
+        cache = ClusterCache.of(tasks.instance.node(), "rows", Caffeine.newBuilder().<String, Long>build());
     }
 
-    void start(int members) {
-        journal.every(10_000, this::update);
-        journal.every(200, () -> read("m" + ThreadLocalRandom.current().nextInt(1, members + 1)));
+    void start() {
+        int members = SoakSetup.SETUP.members();
+        tasks.every(10_000, this::update);
+        tasks.every(200, () -> read("m" + ThreadLocalRandom.current().nextInt(1, members + 1)));
     }
 
     /** An application must not change rows once it has closed the node, since it cannot evict them any more. */
@@ -39,18 +41,18 @@ final class CacheLoad {
     private synchronized void update() {
         if (isStopped) return;
         try {
-            Path next = Files.writeString(database.resolve(journal.host + ".next"), String.valueOf(System.nanoTime()));
-            Files.move(next, database.resolve(journal.host + ".row"), StandardCopyOption.ATOMIC_MOVE);
+            Path next = Files.writeString(database.resolve(ownHost + ".next"), String.valueOf(System.nanoTime()));
+            Files.move(next, database.resolve(ownHost + ".row"), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        cache.invalidate(journal.host).join();
+        cache.invalidate(ownHost).join();
     }
 
     private void read(String host) {
         long updated = load(host);
         if (System.nanoTime() - updated > MAX_STALE_NANOS && cache.get(host, this::load) < updated)
-            journal.write("failed the cached row of " + host + " is stale");
+            tasks.complain(Complaint.Kind.FAILED, "the cached row of " + host + " is stale");
     }
 
     private long load(String host) {

@@ -1,85 +1,94 @@
 package dev.grapevine.system.soak;
 
+import dev.grapevine.testkit.history.Disturbance;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.OptionalLong;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import tools.jackson.databind.DefaultTyping;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 
 /**
- * Runs a member's periodic tasks, and appends what they do and observe to its history file. Each line starts with {@link
- * System#nanoTime}, which is the same clock for all processes on a Linux host.
+ * The file to which one host, or the test itself, appends its part of the history, as one line of JSON for each fact. Times
+ * are seconds since the run began, by {@link System#nanoTime}, which is the same clock for all processes on a Linux host.
  */
 final class Journal {
-    /** Once this file exists beside the histories, writes stop, so that the replicas can converge. */
-    static final String STOP_WRITES = "stop-writes";
+    /** The process of a fact that is about the whole cluster. */
+    static final int CLUSTER = -1;
 
-    /** How many messages, writes and requests each member makes per second. */
-    static final int RATE = Integer.getInteger("grapevine.rate", 10);
+    private static final String SUFFIX = ".journal";
 
-    static final long INTERVAL_MILLIS = 1_000 / RATE;
+    /** Writes the class name wherever the declared type is {@code Object}. */
+    private static final JsonMapper JSON = JsonMapper.builder()
+            .activateDefaultTyping(
+                    BasicPolymorphicTypeValidator.builder()
+                            .allowIfSubType("dev.grapevine.")
+                            .build(),
+                    DefaultTyping.JAVA_LANG_OBJECT)
+            .build();
 
-    /** Identifies this process. A PID would not: the kernel reuses them within a run. */
-    final long startNanos = System.nanoTime();
+    /** @param fact one of a workload, of the checker's {@code Lifecycle}, or of those below */
+    record Entry(double at, int process, Object fact) {}
 
-    final String host;
-    final String processId;
-    private final Path lines;
-    private volatile boolean stopping;
+    /** The process is launched. */
+    record Started(String name, int host, int disk) {}
 
-    Journal(String host, Path lines) {
-        this.host = host;
-        this.processId = host + "/" + startNanos;
-        this.lines = lines;
+    /** A disturbance begins. */
+    record Fault(Disturbance.Cause cause, List<Integer> hosts, String description, double seconds) {}
+
+    /** The process runs, and lists these members as live. */
+    record Heartbeat(List<String> live) {}
+
+    /** The bytes that the process has sent so far. */
+    record Sent(long bytes) {}
+
+    /** The history ends. */
+    record End() {}
+
+    final long originNanos;
+    private final Path file;
+
+    Journal(Path directory, String writer, long originNanos) {
+        this.originNanos = originNanos;
+        this.file = directory.resolve(writer + SUFFIX);
     }
 
-    /** Writes unbuffered, so that the line survives a kill. */
-    void write(String line) {
-        try {
-            Files.writeString(
-                    lines, System.nanoTime() + " " + line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    double now() {
+        return (System.nanoTime() - originNanos) / 1e9;
+    }
+
+    void write(int process, Object fact) {
+        write(new Entry(now(), process, fact));
+    }
+
+    /** Writes unbuffered, so that the line survives a kill, and to a stream that an interrupt does not close. */
+    void write(Entry entry) {
+        byte[] line = (JSON.writeValueAsString(entry) + "\n").getBytes(StandardCharsets.UTF_8);
+        try (OutputStream out = new FileOutputStream(file.toFile(), true)) {
+            out.write(line);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Records a {@link LeaseSample} if this process has a token for the key. */
-    void sample(String key, Supplier<OptionalLong> token) {
-        long before = System.nanoTime();
-        token.get().ifPresent(value -> write("lease " + processId + " " + key + " " + value + " " + before));
-    }
-
-    /** Runs a task on a thread of its own, so that one that blocks holds up no other. It goes on during a leave. */
-    void every(long millis, Runnable task) {
-        Runnable recorded = () -> {
-            try {
-                task.run();
-            } catch (RuntimeException e) {
-                if (!stopping) write("failed " + e);
-            }
-        };
-        Executors.newSingleThreadScheduledExecutor()
-                .scheduleWithFixedDelay(
-                        recorded, ThreadLocalRandom.current().nextLong(millis), millis, TimeUnit.MILLISECONDS);
-    }
-
-    /** Like {@link #every}, for a task that changes replicated data. */
-    void writeEvery(long millis, Runnable task) {
-        every(millis, () -> {
-            if (!stopping && !writesStopped()) task.run();
-        });
-    }
-
-    boolean writesStopped() {
-        return Files.exists(lines.resolveSibling(STOP_WRITES));
-    }
-
-    void onShutdown() {
-        stopping = true;
+    /** Returns the entries of all journals in a directory, in the order of their times. */
+    static List<Entry> merge(Path directory) throws IOException {
+        List<Entry> entries = new ArrayList<>();
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.filter(any -> any.toString().endsWith(SUFFIX)).sorted().toList())
+                try (Stream<String> lines = Files.lines(file)) {
+                    lines.forEach(line -> entries.add(JSON.readValue(line, Entry.class)));
+                }
+        }
+        entries.sort(Comparator.comparingDouble(Entry::at));
+        return entries;
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.system.soak;
 
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,7 +12,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.regex.Pattern;
 
-/** Injects faults, one at a time, and records them in the {@link History}. Each kind occurs once before any repeats. */
+/** Injects faults, one at a time, and records them in the {@link Journal}. Each kind occurs once before any repeats. */
 final class Nemesis {
     private interface Action {
         void run() throws Exception;
@@ -20,22 +21,27 @@ final class Nemesis {
     /** Health must report a fault that has lasted this many seconds: the guarantee failures-are-reported. */
     private static final int DETECTION = 30;
 
+    private static final List<Duration> CLOCK_OFFSETS =
+            List.of(Duration.ofHours(-2), Duration.ofHours(2), Duration.ofDays(-400), Duration.ofMinutes(3));
+
     private final SoakCluster cluster;
-    private final History history;
+    private final Journal journal;
+    private final SoakLog log;
     private final Random random;
     private int cycles; // through all kinds; in every other one the faults are brief, and need not show in health
     private final Queue<Action> upcoming = new ArrayDeque<>();
 
-    Nemesis(SoakCluster cluster, History history, long seed) {
+    Nemesis(SoakCluster cluster, Journal journal, SoakLog log) {
         this.cluster = cluster;
-        this.history = history;
-        this.random = new Random(seed);
+        this.journal = journal;
+        this.log = log;
+        this.random = new Random(SoakSetup.SETUP.seed());
     }
 
     /** Starts the processes a few at a time, since a JVM's startup takes far more CPU than running it. */
     void startAll() throws Exception {
         List<String> names = cluster.names();
-        inject(Fault.Kind.STARTUP, names, () -> {
+        inject(Cause.START, names, () -> {
             for (int i = 0; i < names.size(); i += 4) cluster.start(names.subList(i, Math.min(i + 4, names.size())));
         });
     }
@@ -72,13 +78,11 @@ final class Nemesis {
     }
 
     private void rollOut(List<String> names, boolean replaces) throws Exception {
-        inject(Fault.Kind.GRACEFUL_RESTART, names, () -> {
-            for (String name : names) {
-                cluster.stop(name, "TERM");
-                if (replaces) cluster.replace(name);
-                cluster.start(List.of(name));
-            }
-        });
+        for (String name : names) {
+            inject(Cause.LEAVE, List.of(name), () -> cluster.stop(name, "TERM"));
+            if (replaces) cluster.replace(name);
+            inject(Cause.START, List.of(name), () -> cluster.start(List.of(name)));
+        }
     }
 
     /** This is no fault, so it excuses nothing. The hosts take turns, since their handshakes share one machine's CPU. */
@@ -87,11 +91,11 @@ final class Nemesis {
             cluster.issueCertificate(name);
             sleepOneOf(2);
         }
-        history.log("renewed all certificates");
+        log.print("renewed all certificates");
     }
 
     private void fillDisk(String name) throws Exception {
-        inject(Fault.Kind.FULL_DISK, List.of(name), () -> {
+        inject(Cause.DISK, List.of(name), () -> {
             Path filler = cluster.fillDisk(name);
             hold(List.of(name), "DISK_FAILING");
             Files.delete(filler);
@@ -99,7 +103,7 @@ final class Nemesis {
     }
 
     private void blockUdp(String name) throws Exception {
-        inject(Fault.Kind.UDP_BLOCKED, List.of(name), () -> {
+        inject(Cause.NETWORK, List.of(name), () -> {
             cluster.blockUdp(name);
             hold(List.of(name), "UDP_BLOCKED");
             cluster.unblockUdp(name);
@@ -120,13 +124,13 @@ final class Nemesis {
         for (String target : targets) {
             Pattern name = Pattern.compile("\\b" + cluster.memberName(target) + "\\b");
             if (report.lines().anyMatch(line -> name.matcher(line).find() && line.contains(text)))
-                history.log("health shows " + text + " for " + target);
-            else history.violation("health does not show " + text + " for " + target + ":\n" + report);
+                log.print("health shows " + text + " for " + target);
+            else log.violation("health does not show " + text + " for " + target + ":\n" + report);
         }
     }
 
     private void kill(String name) throws Exception {
-        inject(Fault.Kind.KILL, List.of(name), () -> {
+        inject(Cause.CRASH, List.of(name), () -> {
             cluster.stop(name, "KILL");
             hold(List.of(name), "failed");
             cluster.start(List.of(name));
@@ -134,10 +138,10 @@ final class Nemesis {
     }
 
     private void suspend(String name) throws Exception {
-        inject(Fault.Kind.SUSPEND, List.of(name), () -> {
-            cluster.signal(name, "STOP");
+        inject(Cause.PAUSE, List.of(name), () -> {
+            cluster.suspend(name);
             hold(List.of(name), "failed");
-            cluster.signal(name, "CONT");
+            cluster.resume(name);
         });
     }
 
@@ -145,7 +149,7 @@ final class Nemesis {
         List<String> names = new ArrayList<>(cluster.names());
         Collections.shuffle(names, random);
         List<String> side = names.subList(0, 1 + random.nextInt(names.size() / 2));
-        inject(Fault.Kind.PARTITION, side, () -> {
+        inject(Cause.PARTITION, side, () -> {
             cluster.partition(side);
             hold(side, "failed");
             cluster.heal(side);
@@ -153,18 +157,20 @@ final class Nemesis {
     }
 
     private void skewClock(String name) throws Exception {
-        inject(Fault.Kind.CLOCK_SKEW, List.of(name), () -> {
-            cluster.skewClock(name, pick(List.of("-2h", "+2h", "-400d", "+3m")));
+        inject(Cause.CLOCK, List.of(name), () -> {
+            cluster.skewClock(name, pick(CLOCK_OFFSETS));
             sleepOneOf(30);
-            cluster.skewClock(name, "+0");
+            cluster.skewClock(name, Duration.ZERO);
         });
     }
 
-    private void inject(Fault.Kind kind, List<String> targets, Action action) throws Exception {
-        double start = History.now();
+    private void inject(Cause cause, List<String> targets, Action action) throws Exception {
+        double start = journal.now();
         action.run();
-        history.add(new Fault(kind, start, History.now()));
-        history.log("%s of %s took %.0f s".formatted(kind, targets, History.now() - start));
+        double seconds = journal.now() - start;
+        List<Integer> hosts = targets.stream().map(cluster::host).toList();
+        journal.write(new Journal.Entry(start, Journal.CLUSTER, new Journal.Fault(cause, hosts, cause.name(), seconds)));
+        log.print("%s of %s took %.0f s".formatted(cause, targets, seconds));
     }
 
     private void sleepOneOf(Integer... seconds) throws InterruptedException {

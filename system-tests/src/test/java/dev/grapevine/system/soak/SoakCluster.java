@@ -3,9 +3,12 @@ package dev.grapevine.system.soak;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.grapevine.system.TestNetwork;
+import dev.grapevine.testkit.guarantees.Guarantees;
+import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.tls.internal.CertificateAuthority;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -24,11 +27,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The processes of the soak test. Each has its own host in a {@link TestNetwork}, which ends with the test's namespaces. */
+/**
+ * The processes of the soak test. Each has its own host in a {@link TestNetwork}, which ends with the test's namespaces.
+ * It writes to the journal what a member cannot: its start, its end, its pauses and the jumps of its clock.
+ */
 final class SoakCluster implements AutoCloseable {
     static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    static final int AGENTS = 2;
 
     /** These are never restarted, so that a leak has the whole run to show. */
     static final List<String> LONG_LIVED = List.of("m1", "agent1");
@@ -38,21 +43,27 @@ final class SoakCluster implements AutoCloseable {
     private static final String OPERATOR = "operator";
 
     private final Path directory;
+    private final Journal journal;
     private final List<String> names = new ArrayList<>();
     private final TestNetwork network;
     private final Map<String, Process> processes = new LinkedHashMap<>();
     private final Map<String, Path> checkouts = new HashMap<>();
     private final Map<String, String> memberNames = new HashMap<>(); // where they differ from the host's
+    private final Map<String, Integer> ids = new HashMap<>(); // of the members' latest processes
+    private final Map<String, Duration> clockOffsets = new HashMap<>();
+    private final List<String> disks = new ArrayList<>(); // the member names, whose positions number the disks
     private final Optional<Path> libfaketime;
     private final CertificateAuthority ca;
     private int replacements;
+    private int starts;
 
     /** @param checkout the build that all processes run at first */
-    SoakCluster(Path directory, int members, Path checkout)
+    SoakCluster(Path directory, Journal journal, Path checkout)
             throws IOException, InterruptedException, GeneralSecurityException {
         this.directory = directory;
-        for (int i = 1; i <= members; i++) names.add("m" + i);
-        for (int i = 1; i <= AGENTS; i++) names.add("agent" + i);
+        this.journal = journal;
+        for (int i = 1; i <= SoakSetup.SETUP.members(); i++) names.add("m" + i);
+        for (int i = 1; i <= SoakSetup.AGENTS; i++) names.add("agent" + i);
         for (String name : names()) checkouts.put(name, checkout);
         try (Stream<Path> libraries = Files.list(Path.of("/usr/lib"))) {
             libfaketime = libraries
@@ -129,23 +140,19 @@ final class SoakCluster implements AutoCloseable {
     }
 
     List<String> members() {
-        return names().subList(0, names.size() - AGENTS);
+        return names().subList(0, names.size() - SoakSetup.AGENTS);
     }
 
     List<String> agents() {
-        return names().subList(names.size() - AGENTS, names.size());
+        return names().subList(names.size() - SoakSetup.AGENTS, names.size());
     }
 
     String address(String name) {
         return network.address(host(name));
     }
 
-    private int host(String name) {
+    int host(String name) {
         return names.indexOf(name) + 1;
-    }
-
-    Path historyFile(String member) {
-        return directory.resolve(member + ".history");
     }
 
     boolean isRunning(String name) {
@@ -160,6 +167,7 @@ final class SoakCluster implements AutoCloseable {
     /** Starts processes and blocks until all are ready. */
     void start(List<String> names) throws IOException {
         for (String name : names) {
+            if (members().contains(name)) recordStart(name);
             List<String> command = new ArrayList<>(network.on(host(name)));
             command.addAll(command(name));
             ProcessBuilder builder = new ProcessBuilder(command)
@@ -171,7 +179,7 @@ final class SoakCluster implements AutoCloseable {
 
             if (canSkewClocks() && members().contains(name)) {
                 environment.put("LD_PRELOAD", libfaketime.orElseThrow().toString());
-                environment.put("FAKETIME_TIMESTAMP_FILE", skewClock(name, "+0").toString());
+                environment.put("FAKETIME_TIMESTAMP_FILE", writeClock(name, Duration.ZERO).toString());
                 environment.put("FAKETIME_CACHE_DURATION", "1");
                 environment.put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
                 environment.put("FAKETIME_FORCE_MONOTONIC_FIX", "0"); // the fix makes timed waits spin
@@ -181,6 +189,26 @@ final class SoakCluster implements AutoCloseable {
         for (String name : names)
             if (processes.get(name).inputReader().readLine() == null)
                 throw new IllegalStateException(name + " did not start; see " + name + ".log");
+    }
+
+    private void recordStart(String member) {
+        if (!disks.contains(memberName(member))) disks.add(memberName(member));
+        ids.put(member, starts++);
+        record(member, new Journal.Started(memberName(member), host(member), disks.indexOf(memberName(member))));
+    }
+
+    /** Agents run no workloads, so they are no part of the history. */
+    private void record(String name, Object fact) {
+        if (ids.containsKey(name)) journal.write(ids.get(name), fact);
+    }
+
+    /** Blocks until every member has carried out a command. */
+    void tellMembers(SoakMember.Command command) throws IOException {
+        for (String member : members()) {
+            Process process = processes.get(member);
+            process.outputWriter().append(command.name()).append('\n').flush();
+            if (process.inputReader().readLine() == null) throw new IOException(member + " has exited");
+        }
     }
 
     private List<String> command(String name) {
@@ -200,13 +228,16 @@ final class SoakCluster implements AutoCloseable {
                     "--join=" + seeds,
                     "--http=" + address(name) + ":8500",
                     "--dns=" + address(name) + ":8600");
-        String classPath = checkout.resolve("system-tests/target/test-classes") + ":" + distribution.resolve("lib/*");
+        // The workloads come from this build, so that all journals have the same facts.
+        String classPath = location(SoakMember.class) + ":" + location(Guarantees.class) + ":" + distribution.resolve("lib/*");
         return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xmx256m",
-                "-Dgrapevine.rate=" + Journal.RATE,
+                "-Dgrapevine.rate=" + SoakSetup.RATE,
+                "-Dgrapevine.seed=" + SoakSetup.SETUP.seed(),
+                "-Dgrapevine.members=" + SoakSetup.SETUP.members(),
                 "-cp",
                 classPath,
                 SoakMember.class.getName(),
@@ -215,11 +246,27 @@ final class SoakCluster implements AutoCloseable {
                 bind,
                 seeds,
                 directory.toString(),
-                String.valueOf(members().size()));
+                String.valueOf(journal.originNanos),
+                String.valueOf(ids.get(name)),
+                String.valueOf(host(name)),
+                String.valueOf(disks.indexOf(memberName(name))));
     }
 
-    /** Sends a signal, such as {@code STOP}, to a process. */
-    void signal(String name, String signal) throws IOException, InterruptedException {
+    private static Path location(Class<?> type) {
+        return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
+    }
+
+    void suspend(String name) throws IOException, InterruptedException {
+        record(name, new Lifecycle.Frozen());
+        signal(name, "STOP");
+    }
+
+    void resume(String name) throws IOException, InterruptedException {
+        signal(name, "CONT");
+        record(name, new Lifecycle.Resumed());
+    }
+
+    private void signal(String name, String signal) throws IOException, InterruptedException {
         new ProcessBuilder("sh", "-c", "kill -" + signal + " " + pid(name))
                 .start()
                 .waitFor();
@@ -229,6 +276,7 @@ final class SoakCluster implements AutoCloseable {
     void stop(String name, String signal) throws IOException, InterruptedException {
         signal(name, signal);
         processes.get(name).waitFor();
+        record(name, new Lifecycle.Ended());
     }
 
     /** Drops all packets between {@code side} and the other processes. */
@@ -258,9 +306,18 @@ final class SoakCluster implements AutoCloseable {
         return libfaketime.isPresent();
     }
 
-    /** Sets a member's wall clock offset, such as {@code -2h}. Returns the file that libfaketime reads it from. */
-    Path skewClock(String member, String offset) throws IOException {
-        return Files.writeString(directory.resolve(member + ".clock"), offset);
+    /** Sets how far a member's wall clock is off. */
+    void skewClock(String member, Duration offset) throws IOException {
+        long now = System.currentTimeMillis();
+        long before = clockOffsets.getOrDefault(member, Duration.ZERO).toMillis();
+        record(member, new Lifecycle.ClockJumped(now + before, now + offset.toMillis()));
+        writeClock(member, offset);
+    }
+
+    /** Returns the file from which libfaketime reads the offset. */
+    private Path writeClock(String member, Duration offset) throws IOException {
+        clockOffsets.put(member, offset);
+        return Files.writeString(directory.resolve(member + ".clock"), "%+d".formatted(offset.toSeconds()));
     }
 
     private static void mount(Path directory) throws IOException, InterruptedException {

@@ -11,10 +11,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The soak test: embedded members and agents, one process each, use every feature under TLS while a {@link Nemesis}
- * rolls them out, kills, suspends and partitions them, fills their disks, blocks UDP and skews their clocks. Health must
- * show the lasting faults. {@link History} then checks that nothing was lost or duplicated, that no lease had two holders,
- * and that {@link ResourceUse} did not grow.
+ * The soak test: the checker's workloads and invariants on real processes. Embedded members and agents, one process each,
+ * run under TLS while a {@link Nemesis} rolls them out, kills, suspends and partitions them, fills their disks, blocks UDP
+ * and skews their clocks. Each member writes a {@link Journal}, a {@link Replay} merges them into one history, and {@link
+ * SoakInvariants} judges that. The test also checks what only real processes show: health reports the lasting faults, the
+ * agents answer by HTTP and DNS, and {@link ResourceUse} does not grow.
  * Needs Linux with {@code unshare}, {@code ip} and {@code nft}, and libfaketime for clock faults.
  *
  * <pre>
@@ -22,9 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
  * </pre>
  *
  * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (5), {@code grapevine.seed} (1),
- * {@code grapevine.rate} (10; see {@link Journal#RATE}), and {@code
+ * {@code grapevine.rate} (10; see {@link SoakSetup#RATE}), and {@code
  * grapevine.upgradeFrom}, an older checkout built with {@code scripts/maven -DskipTests package}, which the cluster runs
- * until the rolling restart halfway through.
+ * until the rolling restart halfway through. It must have the API that the workloads of this build use.
  */
 @Tag("long")
 class SoakIT {
@@ -42,7 +43,7 @@ class SoakIT {
             run.inputReader().lines().forEach(System.out::println);
 
             assertThat(run.waitFor())
-                    .as("exit code; logs and histories are in " + directory)
+                    .as("exit code; logs and journals are in " + directory)
                     .isZero();
         } finally {
             run.descendants().forEach(ProcessHandle::destroyForcibly);

@@ -1,174 +1,172 @@
 package dev.grapevine.system.soak;
 
-import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
-import dev.grapevine.RpcException;
 import dev.grapevine.Service;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.TlsProvider;
-import dev.grapevine.Topic;
-import dev.grapevine.TopicOptions;
-import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.testkit.guarantees.Guarantees;
+import dev.grapevine.testkit.history.HistoryWriter;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Lifecycle;
+import dev.grapevine.testkit.history.Pod;
+import dev.grapevine.testkit.history.Workload;
 import dev.grapevine.tls.PemTlsProvider;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
 
 /**
- * One member of the soak test, in its own process. It uses every feature of the library, and prints one line when it is ready.
+ * One member of the soak test, in its own process. It runs the checker's workloads, a {@link TrafficLoad} and a {@link
+ * CacheLoad}, and writes what they record to its {@link Journal}. It prints one line when it is ready, and one for each
+ * {@link Command} that it has read and carried out.
  *
- * <p>Arguments: host, member name, address, seeds, the test's directory, number of members.
+ * <p>Arguments: host, member name, address, seeds, the test's directory, the origin of the journals, and the numbers of
+ * the process, its host and its disk.
  */
 public final class SoakMember {
-    private final Journal journal;
-    private final Grapevine node;
-    private TrafficLoad traffic;
-    private int published;
-    private int requests;
+    static final long HEARTBEAT_MILLIS = 500;
 
-    private SoakMember(Journal journal, Grapevine.Builder builder) {
-        this.journal = journal;
-        this.node = builder.start(this::listen);
+    /** At the default rate, five members make as many steps as a simulated cluster. */
+    private static final double STEP_INTERVAL = 10.0 / SoakSetup.RATE;
+
+    private static final double SAMPLE_INTERVAL = 0.5;
+    private static final int SYNC_TIMEOUT = 300;
+
+    /** Jobs, locks, the drain, the announcement, and a minute for ring listeners. */
+    private static final double LEAVE_TIMEOUT = 25 + 7 + 20 + 4 + 60;
+
+    enum Command {
+        STOP_LOAD,
+        /** Makes the final reads. */
+        FINISH
     }
 
-    /** Starts the threads that run until the process ends. */
-    public static void main(String[] args) {
+    private final List<Workload> workloads = Guarantees.create(SoakSetup.SETUP);
+    private final RealTime time;
+    private final Instance instance;
+    private final Grapevine node;
+    private final Tasks tasks;
+    private final TrafficLoad traffic;
+    private volatile boolean isClosing;
+
+    /** Registers all listeners on a node that is starting. */
+    private SoakMember(Instance instance, RealTime time) {
+        this.instance = instance;
+        this.time = time;
+        node = instance.node();
+        tasks = new Tasks(instance);
+        traffic = new TrafficLoad(tasks);
+        time.onException = thrown -> {
+            thrown.printStackTrace();
+            if (!isClosing) tasks.complain(Complaint.Kind.WRONG, thrown.toString());
+        };
+        node.onMember(change -> {
+            if (change.kind() == MembershipEvent.Kind.FAILED)
+                tasks.complain(Complaint.Kind.MEMBER_FAILED, change.member().name() + " " + change.evidence());
+        });
+        forEachWorkload(Workload::start);
+    }
+
+    /** Runs until the process is ended. */
+    public static void main(String[] args) throws IOException {
         String host = args[0];
+        String name = args[1];
         Path directory = Path.of(args[4]);
-        Journal journal = new Journal(host, directory.resolve(host + ".history"));
-        journal.write("started " + journal.processId);
+        Journal journal = new Journal(directory, host, Long.parseLong(args[5]));
+        int id = Integer.parseInt(args[6]);
+        Pod pod = SoakSetup.pod(new Journal.Started(name, Integer.parseInt(args[7]), Integer.parseInt(args[8])));
+        HistoryWriter writer = new HistoryWriter(SoakSetup.SETUP, journal::now);
+        writer.forwardTo(event -> journal.write(new Journal.Entry(event.at(), id, event.fact())));
         TlsProvider files = new PemTlsProvider(
                 directory.resolve("ca.pem"), directory.resolve(host + ".pem"), directory.resolve(host + ".key"));
-        Grapevine.Builder builder = Grapevine.builder(args[1])
+        RealTime time = new RealTime();
+        CompletableFuture<SoakMember> member = new CompletableFuture<>();
+        Grapevine.builder(name)
                 .bind(args[2])
                 .seeds(args[3])
                 .tls(TlsOptions.of(files))
-                .dataDirectory(directory.resolve(host + ".disk").resolve(args[1]))
+                .dataDirectory(directory.resolve(host + ".disk").resolve(name))
                 .topicBufferBytes(32 << 20)
-                .tags(Map.of("role", "soak", "zone", "z" + host.hashCode() % 3));
-        new SoakMember(journal, builder).run(directory, Integer.parseInt(args[5]));
+                .tags(Map.of(Guarantees.TAG, Guarantees.TAG, "zone", "z" + pod.host() % 3))
+                .start(node -> member.complete(new SoakMember(writer.start(id, pod, node, time), time)));
+        member.join().run(host, directory);
     }
 
-    private static Topic<String> topic(Grapevine from) {
-        return from.topic(
-                "events",
-                Codec.STRING,
-                TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10)));
-    }
-
-    private void listen(Grapevine starting) {
-        traffic = new TrafficLoad(starting, journal);
-        starting.onRumor(Codec.STRING, rumor -> journal.write("received " + rumor.value()));
-        topic(starting).onMessage(message -> journal.write("received " + message.value()));
-        topic(starting).onLost(loss -> journal.write("lost " + loss));
-        starting.rpc()
-                .method("echo", Codec.STRING, Codec.STRING)
-                .onRequest(request -> request.respond(request.value()));
-        starting.query("load", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(journal.host));
-        starting.onMember(change -> {
-            if (change.kind() == Kind.FAILED)
-                journal.write("failure " + change.member().name() + " " + change.evidence());
-        });
-    }
-
-    private void run(Path directory, int members) {
-        CacheLoad cache = new CacheLoad(node, journal, directory);
+    private void run(String host, Path directory) throws IOException {
+        CacheLoad cache = new CacheLoad(tasks, host, directory);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            journal.onShutdown();
+            tasks.stopLoad();
             cache.stop();
-            node.close();
-            journal.write("closed");
+            leave();
         }));
-        cache.start(members);
-        node.initialSync(Duration.ofMinutes(5)).join();
+        tasks.every(HEARTBEAT_MILLIS, () -> instance.record(new Journal.Heartbeat(liveMembers())));
+        time.every(SAMPLE_INTERVAL, () -> {
+            if (!isClosing) forEachWorkload(Workload::sample);
+        });
+        time.every(STEP_INTERVAL, () -> {
+            if (tasks.isLoaded()) forEachWorkload(Workload::step);
+        });
+        cache.start();
+        instance.call(new Lifecycle.InitialSync(SYNC_TIMEOUT), () -> node.initialSync(Duration.ofSeconds(SYNC_TIMEOUT)))
+                .join();
+        instance.record(new Lifecycle.Ready(liveMembers().stream()
+                .filter(other -> !other.equals(node.name()))
+                .toList()));
         node.services().register(Service.named("soak").port(node.port())).join();
         node.aggregate("members").contribute(1).join();
-        new CoordinationLoad(node, journal, members).start();
         traffic.start();
-        journal.writeEvery(10_000, this::publishAndWrite);
-        journal.writeEvery(120_000, this::gossip);
-        journal.every(Journal.INTERVAL_MILLIS, this::sendRequests);
-        journal.every(10_000, () -> node.aggregate("members").read().join());
-        journal.every(10_000, this::report);
-        journal.write("ready " + journal.processId);
+        tasks.every(10_000, () -> node.aggregate("members").read().join());
+        tasks.every(10_000, this::report);
         System.out.println("ready");
+        obey();
     }
 
-    private void gossip() {
-        String text = "rumor " + UUID.randomUUID();
-        journal.write("publishing " + text);
-        node.gossip(Codec.STRING, text).join();
-    }
-
-    /** Publishes a message and writes to the replicated state. */
-    private void publishAndWrite() {
-        String text = journal.processId + " " + ++published;
-        journal.write("publishing " + text);
-        topic(node).publish(text).join();
-        journal.write("adding " + text);
-        var members = node.state().set("members", Codec.STRING);
-        CompletableFuture.allOf(
-                        node.state().counter("published").add(1),
-                        node.state().lwwMap("published", Codec.STRING).put(journal.host, text),
-                        node.state()
-                                .lwwMap("mode", Codec.STRING)
-                                .put("k" + ThreadLocalRandom.current().nextInt(50), text),
-                        published % 2 == 1 ? members.add(journal.processId) : members.remove(journal.processId),
-                        node.state().nodeState(Codec.STRING).put("number", text))
-                .join();
-        node.state().flush().join();
-        journal.write("added " + text);
-    }
-
-    /** Sends a request to one member, and occasionally a query to all. */
-    private void sendRequests() {
-        List<String> others = node.members().stream()
-                .filter(member -> member.isLive() && member.name().startsWith("m"))
-                .map(Member::name)
-                .filter(other -> !other.equals(node.name()))
-                .toList();
-        if (others.isEmpty()) return;
-        String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
-        String payload = journal.processId + " " + ++requests;
-        try {
-            boolean isCorrect = node.rpc()
-                    .method("echo", Codec.STRING, Codec.STRING)
-                    .request(other, payload)
-                    .join()
-                    .value()
-                    .equals(payload);
-            if (!isCorrect) journal.write("wrong response of " + other);
-        } catch (CompletionException e) {
-            if (!(e.getCause() instanceof RpcException error)) throw e;
-            journal.write("no-response " + other + " " + error.reason());
+    private void obey() throws IOException {
+        BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String line; (line = commands.readLine()) != null; ) {
+            switch (Command.valueOf(line)) {
+                case STOP_LOAD -> tasks.stopLoad();
+                case FINISH -> time.await(() -> forEachWorkload(Workload::finish));
+            }
+            System.out.println("done");
         }
-        if (requests % 100 != 0) return;
-        var result = node.query("load", Codec.STRING, Codec.STRING)
-                .tag("role", "soak")
-                .send("")
-                .join();
-        journal.write("query " + result.targets() + " " + result.responses().size());
     }
 
-    /** Records this node's traffic, its health and the state of its replica. */
+    private void leave() {
+        time.await(() -> forEachWorkload(Workload::beforeEnd));
+        instance.record(new Lifecycle.Left(instance.call(new Lifecycle.Leave(LEAVE_TIMEOUT), node::leave)
+                .join()
+                .unconfirmed()));
+        isClosing = true;
+        node.close();
+    }
+
+    private void forEachWorkload(BiConsumer<Workload, Instance> action) {
+        for (Workload workload : workloads) action.accept(workload, instance);
+    }
+
+    private List<String> liveMembers() {
+        return node.members().stream()
+                .filter(Member::isLive)
+                .map(Member::name)
+                .sorted()
+                .toList();
+    }
+
     private void report() {
         Map<String, Long> metrics = node.metrics();
-        journal.write("sent " + (metrics.get("udp_bytes_out") + metrics.get("tcp_bytes_out")));
-        node.health().reasons().forEach(reason -> journal.write("unhealthy " + reason.kind() + " " + reason.message()));
-        Map<String, String> latest = new TreeMap<>();
-        for (String key : node.state().lwwMap("published", Codec.STRING).keys())
-            latest.put(
-                    key, node.state().lwwMap("published", Codec.STRING).get(key).orElse(""));
-        journal.write(
-                "state digest=" + Long.toHexString(node.state().status().digest()) + " members=" + node.liveMembers()
-                        + " counter=" + node.state().counter("published").value() + " " + latest);
+        instance.record(new Journal.Sent(metrics.get("udp_bytes_out") + metrics.get("tcp_bytes_out")));
+        node.health()
+                .reasons()
+                .forEach(reason -> tasks.complain(Complaint.Kind.UNHEALTHY, reason.kind() + " " + reason.message()));
     }
 }

@@ -1,17 +1,18 @@
 package dev.grapevine.system.soak;
 
-import static org.awaitility.Awaitility.await;
-
+import dev.grapevine.testkit.history.Disturbance;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Period;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.awaitility.core.ConditionTimeoutException;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
@@ -23,71 +24,90 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The part of {@link SoakIT} that runs inside the network namespace. Exits with 1 if an invariant was violated. */
 public final class SoakRun {
+    /** How long after a fault everything must work again, in seconds. */
+    static final int RECOVERY = 30;
+
+    /** How long health may go on reporting what has ended: see {@code NodeHealth.Kind}. */
+    static final int ALARM = 40;
+
     private SoakRun() {}
 
-    /** Takes one argument: the directory for data, logs and histories. */
+    /** Takes one argument: the directory for data, logs and journals. */
     public static void main(String[] args) throws Exception {
         Path directory = Path.of(args[0]);
         Path current = Path.of("..").toAbsolutePath().normalize();
         Path initial = Path.of(System.getProperty("grapevine.upgradeFrom", current.toString()));
-        History history = new History();
-        try (SoakCluster cluster = new SoakCluster(directory, Integer.getInteger("grapevine.members", 5), initial)) {
-            if (!cluster.canSkewClocks()) history.log("libfaketime is not installed: no clock faults");
-            ResourceUse resources = new ResourceUse(directory);
-            Nemesis nemesis = new Nemesis(cluster, history, Long.getLong("grapevine.seed", 1));
+        Journal journal = new Journal(directory, "test", System.nanoTime());
+        SoakLog log = new SoakLog(journal);
+        ResourceUse resources = new ResourceUse(directory);
+        int seconds = 60 * Integer.getInteger("grapevine.minutes", 120);
+        double loadStoppedAt;
+        try (SoakCluster cluster = new SoakCluster(directory, journal, initial)) {
+            if (!cluster.canSkewClocks()) log.print("libfaketime is not installed: no clock faults");
+            Nemesis nemesis = new Nemesis(cluster, journal, log);
             nemesis.startAll();
-            double start = History.now();
-            double end = start + 60 * Integer.getInteger("grapevine.minutes", 120);
-            Thread.sleep(Duration.ofSeconds(History.RECOVERY));
-            checkFromOutside(cluster, history);
+            double end = journal.now() + seconds;
+            Thread.sleep(Duration.ofSeconds(RECOVERY));
+            checkFromOutside(cluster, log);
 
             boolean upgraded = initial.equals(current);
-            for (int round = 0; History.now() < end; round++) {
-                if (!upgraded && History.now() > (start + end) / 2) {
+            for (int round = 0; journal.now() < end; round++) {
+                if (!upgraded && journal.now() > end - seconds / 2.0) {
                     nemesis.rollingUpgrade(current);
                     upgraded = true;
                 }
                 nemesis.injectNext();
                 // Alternates between faults in quick succession and a full recovery.
-                Thread.sleep(Duration.ofSeconds(round % 2 == 0 ? 5 : History.RECOVERY + History.ALARM));
+                Thread.sleep(Duration.ofSeconds(round % 2 == 0 ? 5 : RECOVERY + ALARM));
                 if (round % 2 == 0) continue;
-                checkFromOutside(cluster, history);
-                cluster.complaints("m1").ifPresent(report -> history.violation("health has not recovered:\n" + report));
+                checkFromOutside(cluster, log);
+                cluster.complaints("m1").ifPresent(report -> log.violation("health has not recovered:\n" + report));
                 resources.sample(cluster);
             }
 
-            Files.createFile(directory.resolve(Journal.STOP_WRITES));
-            double stop = History.now();
-            history.log("writes stopped");
-            try {
-                await("all replicas converge")
-                        .pollDelay(Duration.ofSeconds(11)) // members record their state every ten seconds
-                        .pollInterval(Duration.ofSeconds(1))
-                        .atMost(Duration.ofSeconds(History.LOSS_TIMEOUT))
-                        .until(() -> History.finalStates(cluster), states -> states.size() == 1);
-            } catch (ConditionTimeoutException e) {
-                history.violation(e.getMessage());
-            }
-            if (history.isSteady(History.now())) checkFromOutside(cluster, history);
-            history.check(cluster, resources, start, stop);
+            cluster.tellMembers(SoakMember.Command.STOP_LOAD);
+            loadStoppedAt = journal.now();
+            log.print("load stopped");
+            Thread.sleep(Duration.ofSeconds((long) (RECOVERY + History.SETTLING + History.EVENTUALLY)));
+            cluster.tellMembers(SoakMember.Command.FINISH);
+            journal.write(Journal.CLUSTER, new Journal.End());
+            checkFromOutside(cluster, log);
         }
-        history.log(history.violations() + " violations");
-        System.exit(history.violations() == 0 ? 0 : 1);
+        History history = Replay.of(directory);
+        judge(history, log);
+        resources.addTraffic(history, loadStoppedAt);
+        resources.check(log, seconds > 2400); // the retention is ten minutes
+        log.print(log.violations() + " violations");
+        System.exit(log.violations() == 0 ? 0 : 1);
+    }
+
+    private static void judge(History history, SoakLog log) {
+        log.print("disturbances: "
+                + history.disturbances().stream()
+                        .collect(Collectors.groupingBy(Disturbance::toString, TreeMap::new, Collectors.counting())));
+        double healthy = history.healthyPeriods().stream().mapToDouble(Period::seconds).sum();
+        log.print("%d events; %.0f of %.0f s were healthy".formatted(history.events().size(), healthy, history.now()));
+        SoakInvariants.Verdict verdict = SoakInvariants.judge(history);
+        log.print("invariants that applied: " + verdict.applied());
+        log.print("excuses: " + verdict.excuses() + "; known faults: " + verdict.knownFaults());
+        verdict.violations().forEach(log::violation);
+        if (!verdict.unchecked().isEmpty())
+            log.violation(verdict.unchecked() + " had nothing to check: the run was too short, or the host too busy");
     }
 
     /** In a steady state, all processes run and every agent serves every member's service, by HTTP and by DNS. */
-    private static void checkFromOutside(SoakCluster cluster, History history) throws InterruptedException {
-        for (String name : cluster.names()) if (!cluster.isRunning(name)) history.violation(name + " has exited");
+    private static void checkFromOutside(SoakCluster cluster, SoakLog log) throws InterruptedException {
+        for (String name : cluster.names()) if (!cluster.isRunning(name)) log.violation(name + " has exited");
         int expected = cluster.members().size();
         for (String agent : cluster.agents()) {
             try {
                 int byHttp = instancesByHttp(cluster.address(agent));
                 int byDns = instancesByDns(cluster.address(agent));
                 if (byHttp != expected || byDns != expected)
-                    history.violation("%s serves %d instances by HTTP and %d by DNS instead of %d"
+                    log.violation("%s serves %d instances by HTTP and %d by DNS instead of %d"
                             .formatted(agent, byHttp, byDns, expected));
             } catch (IOException e) {
-                history.violation(agent + ": " + e);
+                log.violation(agent + ": " + e);
             }
         }
     }

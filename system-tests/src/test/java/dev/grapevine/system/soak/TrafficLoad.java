@@ -5,6 +5,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
+import dev.grapevine.coordination.Coordination;
+import dev.grapevine.coordination.RateLimit;
 import dev.grapevine.core.Guarantee;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -13,34 +15,49 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Messages and expiring keys, too many to record: the subscriber itself checks that each stream has no gap or duplicate. */
+/**
+ * Messages, expiring keys and names of locks and limits, too many to record: the subscriber itself checks that each stream
+ * has no gap or duplicate, and {@link ResourceUse} that nothing is left of them.
+ */
 final class TrafficLoad {
+    private static final long INTERVAL_MILLIS = 1_000 / SoakSetup.RATE;
+
     private final Grapevine node;
-    private final Journal journal;
+    private final Tasks tasks;
     private final Topic<byte[]> topic;
     private final Map<Long, Long> lastByProcess = new HashMap<>();
     private long sent;
 
-    TrafficLoad(Grapevine node, Journal journal) {
-        this.node = node;
-        this.journal = journal;
+    TrafficLoad(Tasks tasks) {
+        this.tasks = tasks;
+        node = tasks.instance.node();
         topic = node.topic("traffic", Codec.BYTES, new TopicOptions(Guarantee.FIFO, Duration.ofMinutes(2)));
         topic.onMessage(this::check);
-        topic.onLost(loss -> journal.write("lost " + loss));
+        topic.onLost(loss -> tasks.complain(Complaint.Kind.WRONG, "lost " + loss));
     }
 
     void start() {
-        journal.writeEvery(Journal.INTERVAL_MILLIS, this::publish);
+        tasks.writeEvery(INTERVAL_MILLIS, this::publish);
         LwwMap<byte[]> sessions = node.state().lwwMap("sessions", Codec.BYTES);
-        journal.writeEvery(
-                Journal.INTERVAL_MILLIS,
+        tasks.writeEvery(
+                INTERVAL_MILLIS,
                 () -> sessions.put(UUID.randomUUID().toString(), payload(), Duration.ofSeconds(20))
                         .join());
+        Coordination group = Coordination.open(node, "traffic", tasks.instance.pod().ringOptions());
+        tasks.every(2 * INTERVAL_MILLIS, () -> useOnce(group));
+    }
+
+    private static void useOnce(Coordination group) {
+        String name = UUID.randomUUID().toString();
+        group.rateLimiter("api", RateLimit.of(5, Duration.ofSeconds(1)))
+                .tryAcquire(name)
+                .join();
+        group.lock(name).acquire(Duration.ofSeconds(10)).join().close();
     }
 
     private void publish() {
         topic.publish(ByteBuffer.wrap(payload())
-                        .putLong(journal.startNanos)
+                        .putLong(tasks.instance.id())
                         .putLong(sent)
                         .array())
                 .join();
@@ -58,6 +75,6 @@ final class TrafficLoad {
         long number = fields.getLong();
         Long last = lastByProcess.put(process, number);
         if (last != null && number != last + 1)
-            journal.write("wrong message " + number + " of " + message.origin() + " follows " + last);
+            tasks.complain(Complaint.Kind.WRONG, "message " + number + " of " + message.origin() + " follows " + last);
     }
 }

@@ -1,0 +1,15 @@
+package dev.grapevine.system.soak;
+
+/** Something that a member has noticed outside the checker's workloads. {@link SoakInvariants} says when that is a violation. */
+record Complaint(Kind kind, String text) {
+    enum Kind {
+        /** A workload has thrown, or a message of the {@link TrafficLoad} was lost, repeated or out of order. */
+        WRONG,
+        /** A call has failed, or a cached row is stale. */
+        FAILED,
+        /** The member's health has a reason. */
+        UNHEALTHY,
+        /** Another member was declared failed. */
+        MEMBER_FAILED
+    }
+}
