@@ -38,6 +38,7 @@ final class SoakInvariants {
             "every-key-owned",
             "mutual-exclusion",
             "occurrence-starts-once",
+            "occurrences-run",
             "limit-holds",
             "message-or-loss-event",
             "replicas-converge",

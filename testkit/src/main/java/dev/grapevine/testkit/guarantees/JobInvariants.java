@@ -11,6 +11,7 @@ import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
+import dev.grapevine.testkit.history.Setup.Option;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -98,7 +99,9 @@ final class JobInvariants {
     private static void occurrencesRun(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         List<Event<Begins>> runs = runs(history, JobWorkload.ONCE);
-        if (!history.setup().workloads().contains("jobs") || history.had(0, history.now(), Cause.CLOCK)) return;
+        // Among real processes one clock is wrong at a time, and the others outvote it.
+        boolean mayHaveSkipped = history.had(0, history.now(), Cause.CLOCK) && !history.setup().has(Option.REAL_PROCESSES);
+        if (!history.setup().workloads().contains("jobs") || mayHaveSkipped) return;
         for (int i = 0; i <= runs.size(); i++) {
             double from = i == 0 ? 0 : runs.get(i - 1).at();
             double to = i == runs.size() ? history.now() : runs.get(i).at();
