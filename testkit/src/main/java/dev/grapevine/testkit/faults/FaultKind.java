@@ -74,6 +74,14 @@ public enum FaultKind {
         };
     }
 
+    /** Returns the seconds that this fault is added to its length, since it would not show sooner. */
+    double incubation() {
+        return switch (this) {
+            case SLOW_ARBITER, STUCK_PODS, SMALL_HEAP -> 90;
+            default -> 0;
+        };
+    }
+
     /** Blocks for as long as the fault needs attention. */
     void inject(Injection fault) {
         switch (this) {

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /**
@@ -72,11 +73,12 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     /** Returns the plan of a seed. */
     public Plan draw(long seed) {
         Setup empty = new Setup(seed, 1, List.of(), Set.of(), Map.of());
+        Focus focus = Focus.draw(empty.random("focus"));
         double longest = longestFault(empty.random("longest fault"));
-        Set<Option> options = drawOptions(empty);
+        Set<Option> options = drawOptions(empty, focus);
         int size = members > 0 ? members : drawMembers(empty.random("members"), longest, options);
-        Setup setup = new Setup(seed, size, drawWorkloads(empty, options), options, drawLimits(empty, options));
-        return new Plan(setup, drawSteps(setup, longest));
+        Setup setup = new Setup(seed, size, drawWorkloads(empty, focus, options), options, drawLimits(empty, focus, options));
+        return new Plan(setup, drawSteps(setup, focus, longest));
     }
 
     static double logUniform(RandomGenerator random, double min, double max) {
@@ -86,8 +88,8 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     /** Most histories are short, since the cost of one is its members times its length. */
     private static double longestFault(RandomGenerator random) {
         double draw = random.nextDouble();
-        if (draw < 0.7) return 45;
-        if (draw < 0.97) return 200;
+        if (draw < 0.55) return 45;
+        if (draw < 0.975) return 150;
         if (draw < 0.999) return 2_000;
         return logUniform(random, DAY / 24, 2 * DAY);
     }
@@ -98,11 +100,11 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         if (draw < 0.12) return 1;
         if (draw < 0.36) return 2;
         if (draw < 0.76) return 3;
-        if (draw < 0.95 || longest > 45 || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(4, 6);
+        if (draw < 0.95 || longest > 150 || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(4, 6);
         return (int) logUniform(random, 6, Plan.MAX_MEMBERS + 1);
     }
 
-    private List<String> drawWorkloads(Setup seeded, Set<Option> options) {
+    private List<String> drawWorkloads(Setup seeded, Focus focus, Set<Option> options) {
         List<String> chosen = new ArrayList<>(required);
         if (Stream.concat(workloads.stream(), required.stream()).anyMatch(only::contains)) {
             chosen.addAll(workloads.stream().filter(name -> only.contains(name) && !without.contains(name)).toList());
@@ -111,33 +113,19 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         List<String> allowed = new ArrayList<>(workloads);
         allowed.removeIf(name -> without.contains(name) || options.contains(Option.QUIET_NIGHTS) && !BOUNDED.contains(name));
         RandomGenerator random = seeded.random("workloads");
-        Collections.shuffle(allowed, random);
-        int count = random.nextInt(20) == 0 ? allowed.size() : random.nextInt(2, 7);
-        chosen.addAll(allowed.subList(0, Math.min(count, allowed.size())));
+        for (String name : allowed) if (random.nextDouble() < focus.probability(name)) chosen.add(name);
+        if (chosen.isEmpty() && !allowed.isEmpty()) chosen.add(allowed.get(random.nextInt(allowed.size())));
         if (options.contains(Option.LARGE_STATE) && allowed.contains("tombstones")) chosen.add("tombstones");
         return chosen;
     }
 
-    private Set<Option> drawOptions(Setup seeded) {
+    private Set<Option> drawOptions(Setup seeded, Focus focus) {
         boolean isGiven = options().map(Plan::label).anyMatch(only::contains);
         Set<Option> chosen = EnumSet.noneOf(Option.class);
         options().filter(option -> !without.contains(Plan.label(option)))
-                .filter(option -> isGiven ? only.contains(Plan.label(option)) : seeded.random(option.name()).nextDouble() < probability(option))
+                .filter(option -> isGiven ? only.contains(Plan.label(option)) : seeded.random(option.name()).nextDouble() < focus.probability(option))
                 .forEach(chosen::add);
         return withoutConflicts(chosen);
-    }
-
-    private static double probability(Option option) {
-        return switch (option) {
-            case ARBITER, KUBERNETES, NEW_ADDRESSES, LONG_COLD_START -> 0.45;
-            case DISKS, ZONES, THREE_VOTERS, SLOW_REPLICATION, DATABASE_SEEDS -> 0.33;
-            case SHARED_MACHINES, STAGGERED_START, ENCRYPTION_KEY, LARGE_VALUES, FOREIGN_PODS, ENDLESS_LOAD, LIGHT_LOAD -> 0.2;
-            case BYSTANDERS, CUSTOM_TIMES, CUSTOM_GOSSIP, EARLY_REAPING, IPV6, TLS, ARBITER_REQUIRED, DISCONNECTED_PAIR -> 0.12;
-            case TCP_ONLY, UDP_DROPPED, SMALL_MTU, SIDECARS, PORT_MAPPINGS, BURSTS -> 0.07;
-            case TCP_DROPPED, TCP_REJECTED -> 0.04;
-            case LARGE_STATE, QUIET_NIGHTS -> 0.012;
-            case REAL_PROCESSES -> 0;
-        };
     }
 
     /** Drops the options that another one excludes, or whose precondition is missing. */
@@ -163,50 +151,59 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     }
 
     /** What is forgotten beyond a limit is where histories have gone wrong, so those limits are shrunk more often. */
-    private Map<Limit, Integer> drawLimits(Setup seeded, Set<Option> options) {
+    private Map<Limit, Integer> drawLimits(Setup seeded, Focus focus, Set<Option> options) {
         RandomGenerator random = seeded.random("limits");
         boolean isGiven = only.contains(LIMITS) || options().map(Plan::label).anyMatch(only::contains);
-        boolean shrinks = isGiven ? only.contains(LIMITS) : random.nextDouble() < 0.45;
+        boolean shrinks = isGiven ? only.contains(LIMITS) : random.nextDouble() < (focus == Focus.STATE ? 0.7 : 0.35);
         Map<Limit, Integer> limits = new EnumMap<>(Limit.class);
         if (!shrinks || without.contains(LIMITS) || options.contains(Option.QUIET_NIGHTS)) return limits;
         double share = logUniform(random, 0.03, 0.8);
         for (Limit limit : Limit.values()) {
             RandomGenerator own = seeded.random(limit.name());
-            if (own.nextDouble() < (limit.effect() == Limit.Effect.FORGETS ? Math.max(share, 0.5) : share))
+            if (own.nextDouble() < (limit.effect() == Limit.Effect.FORGETS ? Math.max(share, 0.6) : share))
                 limits.put(limit, Math.min(limit.defaultValue(), limit.smallest() + own.nextInt(2)));
         }
         return limits;
     }
 
-    /** Storms of overlapping faults, and single faults in a healthy cluster. */
-    private List<Step> drawSteps(Setup setup, double longest) {
+    /** A few episodes, each of one fault and up to four others that strike while it lasts, or just after it. */
+    private List<Step> drawSteps(Setup setup, Focus focus, double longest) {
         RandomGenerator random = setup.random("steps");
-        List<FaultKind> kinds = drawKinds(setup, random);
+        List<FaultKind> kinds = drawKinds(setup, focus, random);
         List<Step> steps = new ArrayList<>();
-        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, setup.members() > 8 || random.nextBoolean() ? 6 : 13);
-        double longestGap = random.nextDouble(1, 12);
+        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, setup.members() > 8 ? 5 : 11);
         boolean settles = random.nextInt(4) > 0; // otherwise the first fault may hit the cold start
-        int longFaults = 0;
-        for (double before = 0; left > 0; left--) {
+        for (double rest = 0, limit = longest; left > 0; limit = Math.min(limit, 150)) {
             FaultKind kind = kinds.get(random.nextInt(kinds.size()));
-            boolean isHibernation = kind == FaultKind.FULL_STOP && random.nextInt(4) == 0; // free, if nothing else runs
-            if (settles || isHibernation) steps.add(new Step(FaultKind.SETTLE, 0, 0, 0));
-            boolean isLong = longest > 45 && random.nextInt(2 + 4 * longFaults) == 0;
-            double seconds = isLong ? random.nextDouble(0.35, 1) * longest : shortFault(random);
-            if (isHibernation) seconds = logUniform(random, 60, 4 * DAY);
-            if (kind == FaultKind.SMALL_HEAP) seconds += 120;
-            if (isLong) longFaults++;
-            double after = switch (random.nextInt(8)) {
-                case 0 -> logUniform(random, 0.001, 0.5);
-                case 1 -> random.nextDouble() * before; // at any time during the fault before
-                case 2 -> before + logUniform(random, 0.001, 5); // just as the cluster recovers from it
-                default -> random.nextDouble(longestGap);
-            };
-            steps.add(new Step(kind, after, seconds, steps.size() + 1));
-            settles = isHibernation || random.nextInt(isLong ? 8 : 5) == 0;
-            before = settles ? 0 : Math.min(seconds, 2_000);
+            boolean hibernates = kind == FaultKind.FULL_STOP && random.nextInt(4) == 0; // free, if nothing else runs
+            double seconds = limit > 45 && random.nextInt(3) > 0 || limit > 150 ? random.nextDouble(0.3, 1) * limit : shortFault(random);
+            seconds = hibernates ? logUniform(random, 60, 4 * DAY) : seconds + kind.incubation();
+            if (settles || hibernates) steps.add(new Step(FaultKind.SETTLE, 0, 0, 0));
+            double after = random.nextInt(4) == 0 ? logUniform(random, 0.001, 1) : random.nextDouble(8);
+            steps.add(new Step(kind, after + (settles || hibernates ? 0 : rest), seconds, steps.size() + 1));
+            int others = hibernates ? 0 : Math.min(left - 1, random.nextInt(kind.incubation() > 0 ? 1 : 0, 5));
+            double span = hibernates ? 0 : seconds - kind.incubation();
+            double[] times = DoubleStream.generate(() -> momentOf(span, random)).limit(others).sorted().toArray();
+            for (int i = 0; i < others; i++) {
+                FaultKind other = kinds.get(random.nextInt(kinds.size()));
+                double lasts = random.nextInt(4) == 0 ? Math.clamp(span - times[i], 0.002, 150) : shortFault(random); // some end together
+                steps.add(new Step(other, times[i] - (i == 0 ? 0 : times[i - 1]), lasts + other.incubation(), steps.size() + 1));
+            }
+            left -= 1 + others;
+            rest = Math.max(0, span - (others == 0 ? 0 : times[others - 1]));
+            settles = hibernates || random.nextBoolean();
         }
         return steps;
+    }
+
+    /** Returns when another fault strikes: as the cluster notices one of this length, at any time during it, or as it recovers. */
+    private static double momentOf(double seconds, RandomGenerator random) {
+        return switch (random.nextInt(6)) {
+            case 0 -> logUniform(random, 0.001, 5);
+            case 1 -> seconds + logUniform(random, 0.001, 8);
+            case 2 -> random.nextDouble(20);
+            default -> random.nextDouble() * seconds;
+        };
     }
 
     private static double shortFault(RandomGenerator random) {
@@ -218,26 +215,13 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         };
     }
 
-    /** A fault that needs an option is rarely possible, and is therefore chosen more often when it is. */
-    private List<FaultKind> drawKinds(Setup setup, RandomGenerator random) {
+    private List<FaultKind> drawKinds(Setup setup, Focus focus, RandomGenerator random) {
         List<FaultKind> possible = kinds().filter(kind -> kind.fits(setup) && !without.contains(Plan.label(kind))).toList();
         if (kinds().map(Plan::label).anyMatch(only::contains))
             return possible.stream().filter(kind -> only.contains(Plan.label(kind))).toList();
         List<FaultKind> urn = new ArrayList<>();
-        for (FaultKind kind : possible) urn.addAll(Collections.nCopies(weight(kind), kind));
+        for (FaultKind kind : possible) urn.addAll(Collections.nCopies(focus.weight(kind), kind));
         Collections.shuffle(urn, random);
-        return urn.subList(0, Math.min(urn.size(), random.nextInt(2, 7)));
-    }
-
-    private static int weight(FaultKind kind) {
-        return switch (kind) {
-            case SMALL_HEAP -> 60;
-            case PARTITION -> 12;
-            case CRASH, RESTART, SLOW_ARBITER, STUCK_PODS, EXPIRED_CERTIFICATE -> 5;
-            case CHURN, ARBITER_OUTAGE, FULL_STOP, PAUSE, ROLLOUT, SCALE_OUT, ADD_ARBITER, CLOCK_JUMP, ZONE_OUTAGE -> 3;
-            case REPLAYED_PACKETS -> 4;
-            case STOP, MASS_CRASH, CRASH_LOOP, SCALE_IN, ISOLATE_ALL, ONE_WAY, LOSS, FIREWALL, FULL_DISK, NO_TCP -> 2;
-            default -> 1;
-        };
+        return urn.subList(0, Math.min(urn.size(), random.nextInt(3, 8)));
     }
 }

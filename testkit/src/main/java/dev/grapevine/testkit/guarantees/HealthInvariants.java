@@ -129,7 +129,10 @@ final class HealthInvariants {
         // Whether the ring may have stopped is for every-key-owned to judge.
         if (WITHOUT_RING.contains(reason.kind())
                 && RingInvariants.leased(history).stream().anyMatch(key -> !Tenure.isHeld(key.tenures(), report.at() - History.SETTLING, owner -> true))) return true;
-        if (reason.kind() == Kind.NOT_JOINED) return peers.isEmpty() && !history.setup().hasSeedProvider(); // its fixed seeds are gone
+        // A lone member cannot tell that its fixed seeds, or the members that have crashed, are gone for good.
+        if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind())) return peers.isEmpty() && !history.setup().hasSeedProvider();
+        // A wrong clock makes jobs late, and lets values live longer.
+        if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL) return history.had(0, report.at(), Cause.CLOCK);
         if (reason.kind() == Kind.JOB_FAILING) return history.had(0, report.at(), Cause.THROWING_CODE) && reason.affected().equals(List.of(JobWorkload.NIGHTLY));
         if (reason.kind() == Kind.QUORUM_LOST || reason.affected().equals(List.of("replicatedToQuorum"))) return report.fact().failedMembers() > peers.size();
         List<String> affected = peers.stream().filter(peer -> hasDefect(history, reason.kind(), report.instance(), peer)).map(Instance::name).toList();

@@ -6,7 +6,6 @@ import dev.grapevine.testkit.guarantees.JobWorkload.Ends;
 import dev.grapevine.testkit.guarantees.JobWorkload.Outcome;
 import dev.grapevine.testkit.history.Call;
 import dev.grapevine.testkit.history.Checks;
-import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
 
 /** Scheduled jobs. */
 final class JobInvariants {
@@ -31,7 +31,7 @@ final class JobInvariants {
     private static final long MAX_CLOCK_STEP_MILLIS = Duration.ofHours(3).toMillis();
 
     /** The longest backoff, and some runs before it. */
-    private static final double RETRY_SECONDS = 30;
+    private static final double RETRY_SECONDS = 35;
 
     private static final int ATTEMPTS_ON_ONE_MEMBER = 3;
 
@@ -77,9 +77,22 @@ final class JobInvariants {
                         && sessions.stream().filter(session -> session.to == gap.from()).allMatch(session -> session.owner.stoppedAt() <= gap.to()));
     }
 
-    private static boolean wasSetBack(History history, double until) {
-        return history.events(Lifecycle.ClockJumped.class).stream()
-                .anyMatch(jump -> jump.at() <= until && Math.abs(jump.fact().fromMillis() - jump.fact().toMillis()) > MAX_CLOCK_STEP_MILLIS);
+    /** Returns the largest share of the participants that has been on machines whose clocks had jumped by more than this. */
+    private static double wrongClocks(History history, double until, long millis) {
+        Map<Integer, Double> wrongSince = new HashMap<>();
+        for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class))
+            if (Math.abs(jump.fact().fromMillis() - jump.fact().toMillis()) > millis) wrongSince.putIfAbsent(jump.instance().pod().machine(), jump.at());
+        if (wrongSince.isEmpty()) return 0;
+        List<Tenure> sessions = GroupWorkload.sessions(history);
+        return DoubleStream.concat(wrongSince.values().stream().mapToDouble(at -> at), sessions.stream().flatMapToDouble(session -> DoubleStream.of(session.from, session.to)))
+                .filter(at -> at <= until)
+                .map(at -> sessions.stream()
+                        .filter(session -> session.covers(at))
+                        .mapToInt(session -> wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
+                        .average()
+                        .orElse(0))
+                .max()
+                .orElse(0);
     }
 
     private static void occurrenceStartsOnce(History history, Checks checks) {
@@ -89,7 +102,7 @@ final class JobInvariants {
             checks.require(
                     before == null
                             || Excuse.LOST_JOB_RECORD.applies(checks, haveAllWitnessesEnded(history, before.at(), run.at()))
-                            || Excuse.CLOCK_SET_BACK.applies(checks, wasSetBack(history, run.at()))
+                            || Excuse.CLOCK_SET_BACK.applies(checks, wrongClocks(history, run.at(), MAX_CLOCK_STEP_MILLIS) > 0.5)
                             || Quorums.excusesTwoOwners(history, checks, run.at()),
                     run.at(), "scheduledMillis=" + run.fact().scheduledMillis(),
                     () -> run.instance() + " starts the occurrence of " + Instant.ofEpochMilli(run.fact().scheduledMillis()) + " again");
@@ -99,9 +112,7 @@ final class JobInvariants {
     private static void occurrencesRun(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         List<Event<Begins>> runs = runs(history, JobWorkload.ONCE);
-        // Among real processes one clock is wrong at a time, and the others outvote it.
-        boolean mayHaveSkipped = history.had(0, history.now(), Cause.CLOCK) && !history.setup().has(Option.REAL_PROCESSES);
-        if (!history.setup().workloads().contains("jobs") || mayHaveSkipped) return;
+        if (!history.setup().workloads().contains("jobs") || wrongClocks(history, history.now(), 0) >= 0.5) return;
         for (int i = 0; i <= runs.size(); i++) {
             double from = i == 0 ? 0 : runs.get(i - 1).at();
             double to = i == runs.size() ? history.now() : runs.get(i).at();
@@ -115,7 +126,7 @@ final class JobInvariants {
         List<Event<Begins>> runs = runs(history, JobWorkload.RETRIED);
         Map<List<Object>, Event<Ends>> ends = ends(history, JobWorkload.RETRIED);
         double end = history.now();
-        if (history.had(0, end, Cause.CLOCK) || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end)) return;
+        if (wrongClocks(history, end, 0) >= 0.5 || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end)) return;
         Set<Long> done = runs.stream().filter(run -> outcome(ends, run) == Outcome.DONE).map(run -> run.fact().scheduledMillis()).collect(Collectors.toSet());
         for (Event<Begins> run : runs)
             if (run.at() < end - RETRY_SECONDS)

@@ -42,7 +42,7 @@ final class JobWorkload implements Workload {
         if (!instance.pod().isParticipant()) return;
         Duration period = Duration.ofSeconds(PERIOD);
         schedule(instance, ONCE, Schedule.fixedRate(period), JobOptions.DEFAULT, 1);
-        schedule(instance, RETRIED, Schedule.fixedRate(period.multipliedBy(2)), JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)), 1);
+        schedule(instance, RETRIED, Schedule.fixedRate(period.multipliedBy(2)), JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)), 7);
         schedule(instance, PAUSED, Schedule.fixedRate(period), JobOptions.DEFAULT, 0);
         schedule(instance, NIGHTLY, Schedule.cron("0 0 29 2 *", ZoneOffset.UTC), JobOptions.DEFAULT, 30);
     }
@@ -57,6 +57,8 @@ final class JobWorkload implements Workload {
                 double seconds = longestSeconds * instance.random().nextDouble();
                 if (seconds > 0.5) instance.sleep(seconds);
                 outcome = Outcome.DONE;
+            } catch (IllegalStateException e) {
+                if (!run.isCancelled() || instance.random().nextBoolean()) throw e; // some tasks just return when they are cancelled
             } finally {
                 claims.remove(claim);
                 instance.record(new Ends(job, run.fencingToken(), run.isCancelled() ? Outcome.CANCELLED : outcome));

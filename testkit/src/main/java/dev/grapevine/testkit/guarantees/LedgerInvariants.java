@@ -130,8 +130,18 @@ final class LedgerInvariants {
             double end = Math.min(wait.endedAt(), wait.invokedAt() + wait.operation().timeout());
             boolean isRejected = wait.failure().filter(failure -> failure.is(RejectedException.class)).isPresent() && history.setup().limits().containsKey(Limit.REPLICATION_WAITS);
             if (wait.operation().reach() != Reach.QUORUM && history.isHealthy(wait.invokedAt(), end) && !isRejected)
-                checks.require(wait.succeeded(), wait.invokedAt(), wait.operation().key(), wait::toString);
+                checks.require(wait.succeeded() || Excuse.MINORITY_WAITS.applies(checks, hasLostHalf(history, wait.invokedAt())), wait.invokedAt(), wait.operation().key(), wait::toString);
         }
+    }
+
+    /** Returns whether as many members have crashed as now run, and neither they nor others have taken their places. */
+    private static boolean hasLostHalf(History history, double at) {
+        long running = history.instances().stream().filter(instance -> instance.wasAwake(at, at)).count();
+        long before = history.disturbances(0, at, Cause.CRASH).stream()
+                .mapToLong(crash -> history.instances().stream().filter(instance -> instance.startedAt() <= crash.from() && instance.endedAt() >= crash.from()).count())
+                .max()
+                .orElse(0);
+        return 2 * running <= before;
     }
 
     private static void writesDoNotWait(History history, Checks checks) {

@@ -128,7 +128,10 @@ final class LifecycleInvariants {
         for (Call<Call.Timed> wait : history.calls(Call.Timed.class)) {
             if (wait.operation() instanceof LockWorkload.Acquire || joinedAt.getOrDefault(wait.caller(), History.NEVER) >= wait.invokedAt()) continue;
             wait.failure().filter(failure -> failure.is(ClusterTimeoutException.class)).ifPresent(timeout -> checks.require(
-                    !timeout.missing().isEmpty() && timeout.message().contains(timeout.missing().getFirst()), wait.endedAt(), wait.operation().toString(), wait::toString));
+                    timeout.missing().isEmpty()
+                            ? Excuse.SILENT_SEEDS.applies(checks, timeout.message().contains("seed"))
+                            : timeout.message().contains(timeout.missing().getFirst()),
+                    wait.endedAt(), wait.operation().toString(), wait::toString));
         }
     }
 

@@ -10,6 +10,7 @@ import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +20,18 @@ import java.util.stream.Collectors;
 /** Locks and elections. */
 final class LockInvariants {
     /** Longer than a failover. */
-    private static final double WATCHED = 10;
+    static final double WATCHED = 10;
 
     /** A hold of so many seconds, for which others wait in vain, is worth an alarm. */
     private static final double STUCK = 180;
 
+    private static final Set<Cause> OF_ONE_PROCESS = EnumSet.of(
+            Cause.START, Cause.LEAVE, Cause.CRASH, Cause.PAUSE, Cause.STUCK_PODS, Cause.SLOW_LISTENERS, Cause.THROWING_CODE, Cause.ABANDONED_FUTURES);
+
     static final List<Invariant> ALL = List.of(
             new Invariant("mutual-exclusion", LockInvariants::mutualExclusion),
             new Invariant("free-lock-is-granted", LockInvariants::freeLockIsGranted),
-            Guarantees.timed("others-cost-no-lease", LockInvariants::othersCostNoLease),
+            new Invariant("others-cost-no-lease", LockInvariants::othersCostNoLease),
             new Invariant("lost-lock-is-reported", LockInvariants::lostLockIsReported),
             new Invariant("stuck-lock-is-reported", LockInvariants::stuckLockIsReported));
 
@@ -50,15 +54,19 @@ final class LockInvariants {
         }
     }
 
+    /** Looks at the leases that were held when another process crashed or paused, and nothing but such things happened. */
     private static void othersCostNoLease(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
+        double watched = WATCHED * history.setup().slowness();
         for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE)) {
-            double from = fault.from();
-            if (!history.isAlone(fault, WATCHED) || !GroupWorkload.isAvailable(history, sessions, from, from)) continue;
-            if (!Quorums.hasArbiter(history, from) && Quorums.tolerated(history, from) < 1) continue;
+            double at = fault.from();
+            double since = history.lastHealthy(at);
+            List<Disturbance> all = history.disturbances(since, at + watched);
+            if (since == 0 || at + watched > history.now() || !all.stream().allMatch(other -> OF_ONE_PROCESS.contains(other.cause()))) continue;
+            if (!Quorums.hasArbiter(history, at) && Quorums.hasLostQuorum(history, at, at + watched)) continue;
             for (Tenure session : sessions)
-                if (session.covers(from - 1e-6) && !fault.hits(session.owner))
-                    checks.require(session.to >= from + WATCHED, from, session.resource,
+                if (session.covers(at - 1e-6) && session.owner.wasAwake(since, at + watched))
+                    checks.require(session.to >= at + watched, at, session.resource,
                             () -> "the healthy " + session.owner + " loses its locks and its runs at " + session.to + " s");
         }
     }

@@ -58,6 +58,13 @@ final class Quorums {
         return Math.min(expected, participants.size()) - quorum(history, at);
     }
 
+    /** Returns whether, by the end of a period, more voters may have stopped or paused than the ring tolerated. */
+    static boolean hasLostQuorum(History history, double from, double to) {
+        double since = history.lastHealthy(from);
+        long missing = participantsBetween(history, since, to).filter(instance -> !instance.wasAwake(Math.max(since, instance.startedAt()), to)).count();
+        return missing > Math.min(tolerated(history, since), tolerated(history, from));
+    }
+
     private static int expected(Instance instance) {
         return instance.pod().ringOptions().expectedMembers().orElseThrow();
     }

@@ -44,13 +44,14 @@ final class RateLimitInvariants {
         for (int last = 0; last < allowed.size(); last++) {
             double to = allowed.get(last).at();
             double since = to;
+            long burst = Quorums.participantsBetween(history, to - WINDOW, to).mapToLong(RateLimitWorkload::burst).max().orElse(BURST);
             for (int first = last; first >= 0 && to - allowed.get(first).at() < WINDOW; first--) {
                 since = Math.min(since, allowed.get(first).fact().since());
                 double from = since;
                 int count = last - first + 1;
-                double excess = count - BURST - RATE * (to - from);
+                double excess = count - burst - RATE * (to - from);
                 checks.require(
-                        excess <= 0 || excess <= BURST * lostLeases(history, sessions, from, to) || Quorums.excusesTwoOwners(history, checks, to),
+                        excess <= 0 || excess <= burst * lostLeases(history, sessions, from, to) || Quorums.excusesTwoOwners(history, checks, to),
                         to, "limiter=closed", () -> count + " requests have passed in " + (to - from) + " s");
             }
         }

@@ -19,10 +19,15 @@ final class RateLimitWorkload implements Workload {
     @Override
     public void step(Instance instance) {
         if (!instance.pod().isParticipant()) return;
-        ask(instance, CLOSED, LIMIT.failClosed());
-        for (int i = 0; i < 2; i++) ask(instance, OPEN, LIMIT);
+        for (int i = 0; i < 2; i++) ask(instance, CLOSED, LIMIT.withBurst(burst(instance)).failClosed());
+        ask(instance, OPEN, LIMIT);
         if (instance.random().nextInt(8) == 0)
             ask(instance, CHANGED, instance.pod().revision() == 1 ? RateLimit.of(3, Duration.ofDays(1)) : RateLimit.of(5, Duration.ofMinutes(1)));
+    }
+
+    /** Each rollout changes the size of the first limiter's bucket. */
+    static long burst(Instance instance) {
+        return instance.pod().revision() % 2 == 1 ? LIMIT.burst() : 2 * LIMIT.burst();
     }
 
     private static void ask(Instance instance, String limiter, RateLimit limit) {

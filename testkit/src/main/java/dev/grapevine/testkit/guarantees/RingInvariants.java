@@ -111,11 +111,17 @@ final class RingInvariants {
                 List<String> reasons = RingWatch.reasons(history, key.ring, at);
                 checks.require(
                         owners == 1
-                                || owners == 0 && !isOpen && (Excuse.LOST_MAJORITY.applies(checks, !reasons.isEmpty() && Quorums.mayHaveLostMajority(history, since, at))
+                                || owners == 0 && !isOpen && (Excuse.LOST_MAJORITY.applies(checks, !reasons.isEmpty() && (Quorums.mayHaveLostMajority(history, since, at) || predatesArbiter(history, key, at)))
                                         || awaitsSeeds(history, checks, key.ring, at)),
                         at, key.resource, () -> key.resource + " has " + owners + " owners in a healthy cluster " + reasons);
             }
         }
+    }
+
+    /** Returns whether members without the arbiter have crashed before the ring ever ran with it. */
+    private static boolean predatesArbiter(History history, Owned key, double at) {
+        double lastOld = history.instances().stream().filter(instance -> instance.pod().isParticipant() && !instance.pod().hasArbiter()).mapToDouble(Instance::endedAt).max().orElse(History.NEVER);
+        return lastOld <= at && key.tenures.stream().noneMatch(tenure -> tenure.from < at && tenure.to > lastOld + History.SETTLING);
     }
 
     /** Returns whether a cold start waits for silent seeds and says so, or did until a moment ago. */
@@ -151,7 +157,7 @@ final class RingInvariants {
                         .filter(from -> from >= gap.from() && from + limit < gap.to() && couldTakeOver(history, from + 1e-6, from + limit))
                         .findFirst();
                 double at = stuckSince.orElse(gap.from()) + limit;
-                checks.require(stuckSince.isEmpty() || awaitsSeeds(history, checks, key.ring, at), at, key.resource,
+                checks.require(stuckSince.isEmpty() || Excuse.LOST_MAJORITY.applies(checks, predatesArbiter(history, key, at)) || awaitsSeeds(history, checks, key.ring, at), at, key.resource,
                         () -> key.resource + " has had no owner for a minute " + RingWatch.reasons(history, key.ring, at));
             }
     }

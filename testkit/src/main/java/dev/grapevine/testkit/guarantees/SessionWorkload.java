@@ -16,8 +16,8 @@ final class SessionWorkload implements Workload {
     static final String SESSIONS = "sessions";
     private static final String PREFIX = "s";
 
-    /** So few that the two sides of a partition pick the same ones. */
-    private static final int SESSIONS_AT_ONCE = 4;
+    /** So many that each side of a partition touches a session about once. */
+    private static final int SESSIONS_AT_ONCE = 24;
 
     record Login(String session, String value) {}
 
@@ -35,22 +35,19 @@ final class SessionWorkload implements Workload {
     @Override
     public void step(Instance instance) {
         List<String> sessions = List.copyOf(map(instance).keys(PREFIX));
-        switch (instance.random().nextInt(8)) {
-            case 0 -> login(instance, sessions.size() < SESSIONS_AT_ONCE ? instance.unique(PREFIX) : instance.pick(sessions));
-            case 1, 2 -> {
-                if (!sessions.isEmpty()) login(instance, instance.pick(sessions));
+        if (sessions.size() < SESSIONS_AT_ONCE) login(instance, instance.unique(PREFIX));
+        else
+            switch (instance.random().nextInt(8)) {
+                case 0, 1 -> login(instance, instance.pick(sessions));
+                case 2 -> logout(instance, instance.pick(sessions));
+                case 3 -> map(instance).put(instance.unique("brief"), "", Duration.ofMillis(instance.random().nextLong(1, 3_000)));
+                default -> {}
             }
-            case 3 -> {
-                if (sessions.size() >= SESSIONS_AT_ONCE) logout(instance, instance.pick(sessions));
-            }
-            case 4 -> map(instance).put(instance.unique("brief"), "", Duration.ofMillis(instance.random().nextLong(1, 3_000)));
-            default -> {}
-        }
     }
 
     @Override
     public void beforeEnd(Instance instance) {
-        step(instance);
+        for (int i = 0; i < 8; i++) step(instance);
     }
 
     @Override
