@@ -211,9 +211,9 @@ final class JoinHandler {
         addToBatch(Kind.JOINED_SINGLY, joiner, context.nowNanos + context.settings.gossipIntervalNanos() / 8);
     }
 
-    // Sends our record if it still lists the joiner as failed or left, so that the joiner can refute it.
+    // Sends our record if it has the joiner as failed, left or reaped, so that the joiner can refute it.
     private void sendIfNotLive(Member joiner, ReturnAddress to) {
-        Member existing = context.table.member(joiner.name());
-        if (existing != null && !existing.isLive()) context.send(to, new Message.MemberRecord(existing));
+        Member existing = memberUpdates.latest(joiner);
+        if (!existing.isLive()) context.send(to, new Message.MemberRecord(existing));
     }
 }

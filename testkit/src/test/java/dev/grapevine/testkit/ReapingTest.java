@@ -7,9 +7,12 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
+import dev.grapevine.transport.TransportMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class ReapingTest {
     private static final Duration REAP_AFTER = Duration.ofMinutes(10);
@@ -47,5 +50,22 @@ class ReapingTest {
         cluster.eventually("the entry is dropped", Duration.ofDays(2), () -> changes.contains(Kind.REAPED));
         assertThat(cluster.node(1).member("node-2")).isEmpty();
         assertThat(changes).endsWith(Kind.FAILED, Kind.LEFT, Kind.REAPED);
+    }
+
+    /** Over TCP a join comes on a stream of its own, on which nobody used to tell the joiner that it had been reaped. */
+    @ParameterizedTest
+    @EnumSource(TransportMode.class)
+    void twoSidesThatHaveReapedEachOtherMerge(TransportMode mode) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
+            cluster.settings(index -> Grapevine.builder("node-" + index).transport(mode).reapFailedAfter(Duration.ofMinutes(1)));
+            cluster.awaitJoined();
+            Fault partition = cluster.partitionInHalves();
+            cluster.runFor(Duration.ofMinutes(12));
+            assertThat(cluster.nodes()).allSatisfy(node -> assertThat(node.members()).hasSize(2));
+
+            partition.heal();
+
+            cluster.eventually("all know each other", Duration.ofMinutes(2), () -> cluster.nodes().stream().allMatch(node -> node.liveMembers() == 4));
+        }
     }
 }
