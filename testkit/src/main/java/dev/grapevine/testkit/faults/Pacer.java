@@ -7,18 +7,18 @@ import dev.grapevine.testkit.history.History;
  * few hundred repetitions more than one of a minute.
  */
 final class Pacer {
-    /** The interval is at least this share of the time since the last change. */
-    private static final double SHARE = 0.01;
-
     private final Cluster cluster;
     private final double seconds;
+    private final double share;
     private final Runnable action;
     private double changedAt;
     private double dueAt = History.NEVER;
 
-    Pacer(Cluster cluster, double seconds, Runnable action) {
+    /** @param share of the time since the last change, below which the interval does not fall */
+    Pacer(Cluster cluster, double seconds, double share, Runnable action) {
         this.cluster = cluster;
         this.seconds = seconds;
+        this.share = share;
         this.action = action;
         onChange();
     }
@@ -34,7 +34,7 @@ final class Pacer {
         dueAt = at;
         cluster.after(delay, () -> {
             if (dueAt != at) return;
-            schedule(Math.max(seconds, SHARE * (at - changedAt)));
+            schedule(Math.max(seconds, share * (at - changedAt)));
             action.run();
         });
     }

@@ -86,7 +86,7 @@ final class Rollouts {
     /** Replaces one pod again and again, so that many processes start and end while other faults last. */
     static void churn(Injection fault) {
         fault.victim().ifPresent(victim -> {
-            int count = Math.clamp((long) (fault.seconds / 2), 3, MAX_CHURN);
+            int count = Math.clamp((long) (fault.seconds / 8), 3, MAX_CHURN);
             boolean isInPlace = fault.random.nextBoolean();
             double end = fault.cluster.history.now() + Math.max(30, 2 * fault.seconds);
             Instance current = victim;

@@ -36,7 +36,7 @@ public final class Run {
     private static final double NIGHT = 23 * 60;
 
     private static final double MEASUREMENT = 120;
-    private static final double STEP_INTERVAL = 0.2;
+    private static final double STEP_INTERVAL = 0.25;
     private static final double SAMPLE_INTERVAL = 0.5;
     private static final double LAST_LOAD = 4;
 
@@ -91,8 +91,8 @@ public final class Run {
     public void perform() {
         Setup setup = plan.setup();
         try (cluster) {
-            Pacer load = new Pacer(cluster, STEP_INTERVAL * (setup.has(Option.LIGHT_LOAD) ? 8 : 1), this::step);
-            Pacer samples = new Pacer(cluster, SAMPLE_INTERVAL, this::sample);
+            Pacer load = new Pacer(cluster, STEP_INTERVAL * (setup.has(Option.LIGHT_LOAD) ? 8 : 1), setup.has(Option.ENDLESS_LOAD) ? 0.01 : 0.05, this::step);
+            Pacer samples = new Pacer(cluster, SAMPLE_INTERVAL, 0.02, this::sample);
             cluster.onChange = () -> {
                 load.onChange();
                 samples.onChange();

@@ -88,8 +88,8 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     /** Most histories are short, since the cost of one is its members times its length. */
     private static double longestFault(RandomGenerator random) {
         double draw = random.nextDouble();
-        if (draw < 0.55) return 45;
-        if (draw < 0.975) return 150;
+        if (draw < 0.65) return 45;
+        if (draw < 0.98) return 150;
         if (draw < 0.999) return 2_000;
         return logUniform(random, DAY / 24, 2 * DAY);
     }
@@ -97,10 +97,10 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     private static int drawMembers(RandomGenerator random, double longest, Set<Option> options) {
         double draw = random.nextDouble();
         if (longest > 2_000 || options.contains(Option.LARGE_STATE)) return random.nextInt(2, 4);
-        if (draw < 0.12) return 1;
+        if (draw < 0.14) return 1;
         if (draw < 0.36) return 2;
-        if (draw < 0.76) return 3;
-        if (draw < 0.95 || longest > 150 || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(4, 6);
+        if (draw < 0.8) return 3;
+        if (draw < 0.965 || longest > 150 || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(4, 6);
         return (int) logUniform(random, 6, Plan.MAX_MEMBERS + 1);
     }
 
@@ -171,7 +171,7 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         RandomGenerator random = setup.random("steps");
         List<FaultKind> kinds = drawKinds(setup, focus, random);
         List<Step> steps = new ArrayList<>();
-        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, setup.members() > 8 ? 5 : 11);
+        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, setup.members() > 5 || random.nextBoolean() ? 6 : 11);
         boolean settles = random.nextInt(4) > 0; // otherwise the first fault may hit the cold start
         for (double rest = 0, limit = longest; left > 0; limit = Math.min(limit, 150)) {
             FaultKind kind = kinds.get(random.nextInt(kinds.size()));

@@ -22,12 +22,12 @@ public interface Workload {
     default void start(Instance instance) {}
 
     /**
-     * Makes one random operation, and may block. It is called five times a second on one process that is awake, ready or
-     * not, and less often when no fault has begun or ended for 20 s.
+     * Makes one random operation, and may block. It is called four times a second on one process that is awake, ready or
+     * not, and less often when no fault has begun or ended for 5 s.
      */
     void step(Instance instance);
 
-    /** Records what a process shows. It is called twice a second on each one that is awake, and thins out like {@link #step}. */
+    /** Records what a process shows. It is called twice a second on each one that is awake, and later less often. */
     default void sample(Instance instance) {}
 
     /** Makes calls just before a process is killed or closed, when they are most likely to be lost. It must not block. */
