@@ -20,8 +20,9 @@ final class ClockFaults {
 
     static void jump(Injection fault) {
         fault.victim().ifPresent(victim -> {
-            long range = fault.pick(List.of(2_000L, 30_000L, MAX_LASTING_MILLIS, MAX_LASTING_MILLIS, DAYS_MILLIS));
+            long range = fault.pick(List.of(2_000L, 60_000L, MAX_LASTING_MILLIS, DAYS_MILLIS, DAYS_MILLIS));
             setOffset(fault.cluster, victim, fault.random.nextLong(-range, range));
+            if (fault.oneIn(3)) fault.cluster.inBackground(() -> ProcessFaults.restart(fault.lasting(0.1), victim, false, fault.random.nextBoolean())); // as a reboot does
             if (range <= MAX_LASTING_MILLIS && fault.random.nextBoolean()) return;
             // So far off, a clock is a fault for as long as it stays so: it may refuse every certificate.
             if (range > MAX_LASTING_MILLIS)

@@ -68,6 +68,7 @@ final class Cluster implements AutoCloseable {
     Revision revision;
     boolean isRollingOut;
     Runnable onChange = () -> {};
+    Consumer<Instance> onStart = instance -> {};
 
     private final List<Workload> workloads;
     private final Consumer<Grapevine.Builder> customizer;
@@ -108,6 +109,7 @@ final class Cluster implements AutoCloseable {
         if (!setup.limits().isEmpty()) simulated.shrinkLimits(setup.limits());
         simulated.deploy(this::open);
         simulated.crash(0);
+        network().link(NetworkFaults.usualLink(setup));
         indexes.put(0, 0);
         foreignPods = setup.has(Option.FOREIGN_PODS) ? new ForeignPods(history, simulated, topology.stack(0)) : null;
     }
@@ -115,7 +117,7 @@ final class Cluster implements AutoCloseable {
     /** Starts the first members from nothing. */
     void install() {
         for (int i = 0; i < setup.members(); i++) {
-            if (setup.has(Option.STAGGERED_START)) await(() -> history.running().stream().allMatch(Instance::isReady), SYNC_TIMEOUT);
+            if (setup.has(Option.STAGGERED_START) && i > 0) sleep(setup.random("start " + i).nextDouble(10.0 / setup.members()));
             start(newIdentity(i < participants), i == 0 ? 0 : nextHost(), revision);
         }
     }
@@ -133,7 +135,7 @@ final class Cluster implements AutoCloseable {
                 .filter(instance -> !instance.isRunning() && !reserved.get(instance.pod().host()))
                 .toList();
         boolean isCrowded = nextHost() > Topology.MAX_HOSTS / 2;
-        if (ended.isEmpty() || random.nextBoolean() && !isCrowded) return start(identity, nextHost(), settings);
+        if (ended.isEmpty() || random.nextInt(3) == 0 && !isCrowded) return start(identity, nextHost(), settings);
         Instance before = ended.get(random.nextInt(ended.size()));
         if (setup.has(Option.NEW_ADDRESSES)) simulation().move(host(before), newAddresses(IpStack.of(host(before))));
         return start(identity, before.pod().host(), settings);
@@ -227,6 +229,7 @@ final class Cluster implements AutoCloseable {
         if (bootingDefect == Revision.Defect.BLOCKED_PORT) NetworkFaults.blockWhileRunning(this, instance);
         workloads.forEach(workload -> workload.start(instance));
         instance.after(0, () -> synchronize(instance));
+        if (instance.random().nextBoolean()) onStart.accept(instance);
         return node;
     }
 

@@ -36,12 +36,15 @@ enum Focus {
 
     double probability(Option option) {
         return switch (option) {
-            case ARBITER -> this == LEASES ? 0.5 : 0.35;
+            case ARBITER -> this == LEASES ? 0.42 : 0.35;
             case DISKS, DATABASE_SEEDS -> this == STATE ? 0.5 : 0.25;
             case EARLY_REAPING -> this == STATE ? 0.3 : 0.15;
             case KUBERNETES, NEW_ADDRESSES, LONG_COLD_START -> 0.4;
             case ZONES, THREE_VOTERS, SLOW_REPLICATION, SHARED_MACHINES -> 0.3;
-            case STAGGERED_START, LARGE_VALUES, FOREIGN_PODS, LIGHT_LOAD -> 0.2;
+            case AGED -> this == STATE ? 0.4 : 0.1;
+            case STAGGERED_START -> this == LEASES ? 0.4 : 0.15;
+            case REORDERING -> this == LEASES ? 0.08 : 0.25;
+            case LARGE_VALUES, FOREIGN_PODS, LIGHT_LOAD -> 0.2;
             case BYSTANDERS, CUSTOM_TIMES, CUSTOM_GOSSIP, ARBITER_REQUIRED, ENDLESS_LOAD -> 0.12;
             case IPV6, TLS, ENCRYPTION_KEY, DISCONNECTED_PAIR -> this == MESSAGES ? 0.2 : 0.06;
             case TCP_ONLY, UDP_DROPPED, SMALL_MTU, SIDECARS, PORT_MAPPINGS, BURSTS, TCP_DROPPED, TCP_REJECTED -> this == MESSAGES ? 0.12 : 0.03;
@@ -56,12 +59,12 @@ enum Focus {
         return switch (kind) {
             case SMALL_HEAP -> 100;
             case PARTITION -> 20;
-            case CRASH, RESTART, EXPIRED_CERTIFICATE -> 6;
+            case CRASH, RESTART, MASS_CRASH, CLOCK_JUMP, EXPIRED_CERTIFICATE -> 7;
             case SLOW_ARBITER, STUCK_PODS, ADD_ARBITER -> this == LEASES ? 8 : 1;
-            case ARBITER_OUTAGE, MASS_CRASH, FULL_STOP, PAUSE, ISOLATE_ALL, CHANGE_SETTINGS -> this == LEASES ? 5 : 2;
+            case ARBITER_OUTAGE, FULL_STOP, PAUSE, ISOLATE_ALL, CHANGE_SETTINGS -> this == LEASES ? 5 : 2;
             case HANGING_CODE, THROWING_CODE, ABANDONED_FUTURES, BAD_ROLLOUT, REPEATED_PAUSES -> this == LEASES ? 2 : 1;
-            case CHURN -> this == STATE ? 14 : 2;
-            case CRASH_LOOP, SCALE_OUT, CLOCK_JUMP, ROLLOUT -> this == STATE ? 5 : 3;
+            case CHURN -> this == STATE ? 8 : 2;
+            case CRASH_LOOP, SCALE_OUT, ROLLOUT -> this == STATE ? 5 : 3;
             case LOSS, ONE_WAY, NO_TCP, FIREWALL, SLOW_LISTENERS -> this == MESSAGES ? 5 : 2;
             case REPLAYED_PACKETS, STOP, SCALE_IN, ZONE_OUTAGE, FULL_DISK, REINSTALL -> 2;
             default -> 1;

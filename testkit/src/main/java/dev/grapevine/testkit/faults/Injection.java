@@ -31,13 +31,27 @@ final class Injection {
 
     /** Returns a process that is awake, and that no other step is about to end. */
     Optional<Instance> victim() {
-        List<Instance> candidates = cluster.available();
+        List<Instance> candidates = aim(cluster.available());
         return candidates.isEmpty() ? Optional.empty() : Optional.of(pick(candidates));
+    }
+
+    /**
+     * Narrows the candidates, most of the time. Faults are worst when they meet, so it prefers one side of the fault that
+     * lasts, and the youngest or the oldest process.
+     */
+    List<Instance> aim(List<Instance> candidates) {
+        int draw = random.nextInt(10);
+        List<Disturbance> active = cluster.writer.active();
+        if (candidates.isEmpty() || draw < 3) return candidates;
+        if (draw == 3) return List.of(candidates.getFirst());
+        if (draw == 4 || active.isEmpty()) return draw < 6 ? List.of(candidates.getLast()) : candidates;
+        List<Instance> side = candidates.stream().filter(instance -> active.getFirst().hits(instance) == draw < 8).toList();
+        return side.isEmpty() ? candidates : side;
     }
 
     /** Returns one of these, or up to half of them; none if there are none. */
     List<Instance> someOf(List<Instance> candidates) {
-        return take(candidates, random.nextBoolean() ? 1 : 1 + random.nextInt(Math.max(1, candidates.size() / 2)));
+        return random.nextBoolean() ? take(aim(candidates), 1) : take(candidates, 1 + random.nextInt(Math.max(1, candidates.size() / 2)));
     }
 
     List<Instance> take(List<Instance> candidates, int count) {

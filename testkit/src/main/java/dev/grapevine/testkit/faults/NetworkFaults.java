@@ -9,6 +9,7 @@ import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Setup.Option;
 import java.util.BitSet;
 import java.util.List;
@@ -96,7 +97,7 @@ final class NetworkFaults {
                     outage(fault, victim + " loses " + percent + " % of what it sends", () -> simulation.setOutboundLoss(host, Loss.NONE));
                 }
                 default -> setLinks(fault,
-                        Link.LAN.loss(percent / 150.0).duplicate(0.1).reorder(0.2, 800_000_000),
+                        Link.LAN.loss(percent / 150.0).duplicate(0.1).reorder(0.2, (long) (1e9 * fault.between(0.3, 5))),
                         "all links lose " + percent * 2 / 3 + " %, and copy and reorder packets");
             }
         });
@@ -115,9 +116,13 @@ final class NetworkFaults {
             });
     }
 
+    static Link usualLink(Setup setup) {
+        return setup.has(Option.REORDERING) ? Link.LAN.duplicate(0.1).reorder(0.05, 300_000_000) : Link.LAN;
+    }
+
     private static void setLinks(Injection fault, Link link, String description) {
         fault.cluster.network().link(link);
-        outage(fault, description, () -> fault.cluster.network().link(Link.LAN));
+        outage(fault, description, () -> fault.cluster.network().link(usualLink(fault.cluster.setup)));
     }
 
     /** Lets small messages overtake large ones. The sender may die, and leave a gap. */

@@ -102,7 +102,7 @@ final class PlatformFaults {
     /** Stops every member at once, gracefully or not, and starts as many after the step's duration. */
     static void stopAll(Injection fault) {
         boolean isGraceful = fault.random.nextBoolean();
-        boolean keepsNames = fault.random.nextBoolean();
+        boolean keepsNames = !fault.oneIn(3);
         double spread = fault.between(0.001, 10);
         fault.cluster.inParallel(fault.cluster.unclaimed(), victim -> {
             Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));

@@ -64,22 +64,25 @@ final class ProcessFaults {
         });
     }
 
-    /** Kills up to all members within a few seconds, as a poisoned request does. */
+    /** Ends up to all members within a few seconds, as a poisoned request does. Some of them may stop gracefully. */
     static void crashSeveral(Injection fault) {
         List<Instance> candidates = fault.cluster.available();
-        double spread = fault.between(0.001, 4);
-        boolean keepsNames = fault.random.nextBoolean();
-        fault.cluster.inParallel(fault.take(candidates, fault.random.nextInt(2, candidates.size() + 3)), victim -> {
+        List<Instance> side = fault.aim(candidates);
+        double spread = fault.between(0.01, 8);
+        boolean keepsNames = !fault.oneIn(3);
+        boolean isMixed = fault.random.nextBoolean();
+        fault.cluster.inParallel(side.size() < candidates.size() ? side : fault.take(candidates, fault.random.nextInt(2, candidates.size() + 3)), victim -> {
             fault.cluster.sleep(fault.random.nextDouble(spread));
             Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
-            if (keepsNames) restart(own, victim, false, true);
-            else replace(own, victim, false);
+            boolean isGraceful = isMixed && fault.random.nextBoolean();
+            if (keepsNames) restart(own, victim, isGraceful, true);
+            else replace(own, victim, isGraceful);
         });
     }
 
     static void pause(Injection fault) {
         List<Instance> candidates = fault.cluster.available();
-        for (Instance victim : fault.oneIn(6) ? candidates : fault.take(candidates, 1)) freeze(fault, victim, false);
+        for (Instance victim : fault.oneIn(6) ? candidates : fault.take(fault.aim(candidates), 1)) freeze(fault, victim, false);
     }
 
     /** Stops the monotonic clock of a machine too. */

@@ -68,7 +68,7 @@ final class Rollouts {
         }
     }
 
-    private static Instance replace(Injection fault, Instance old, boolean isInPlace) {
+    static Instance replace(Injection fault, Instance old, boolean isInPlace) {
         Cluster cluster = fault.cluster;
         if (isInPlace) return awaitReady(cluster, ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true));
         if (!cluster.claim(old)) return old;

@@ -97,8 +97,10 @@ public final class Run {
                 load.onChange();
                 samples.onChange();
             };
+            cluster.onStart = instance -> instance.after(0, () -> stepAll(instance, 2)); // before it has joined
             heartbeat();
             cluster.install();
+            if (setup.has(Option.AGED)) age();
             if (setup.has(Option.QUIET_NIGHTS)) warmUp();
             for (Step step : plan.steps()) perform(step);
             settle();
@@ -188,6 +190,16 @@ public final class Run {
         return instance.node().health().reasons().stream().anyMatch(reason -> reason.feature() != NodeHealth.Feature.NETWORK);
     }
 
+    private void age() {
+        Injection churn = new Injection(cluster, plan.setup().random("aging"), 0.01);
+        for (int left = churn.random.nextInt(2, 7); left > 0; left--) {
+            cluster.await(() -> history.running().stream().allMatch(Instance::isReady), Cluster.SYNC_TIMEOUT);
+            history.running().forEach(instance -> stepAll(instance, 2));
+            cluster.sleep(1);
+            churn.victim().ifPresent(victim -> Rollouts.replace(churn, victim, churn.random.nextBoolean()));
+        }
+    }
+
     /** Lets the cluster see a rollout and some load, so that the first night does not measure an empty one. */
     private void warmUp() {
         settle();
@@ -215,6 +227,14 @@ public final class Run {
         if (awake.isEmpty()) return;
         if (isLoaded) for (Workload workload : workloads) step(workload, awake);
         if (plan.setup().has(Option.ENDLESS_LOAD)) step(endlessLoad, awake);
+    }
+
+    private void stepAll(Instance instance, int times) {
+        for (int i = 0; i < times && isLoaded; i++)
+            for (Workload workload : workloads)
+                instance.after(0, () -> {
+                    if (instance.isAwake()) workload.step(instance);
+                });
     }
 
     private void step(Workload workload, List<Instance> awake) {

@@ -171,12 +171,13 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         RandomGenerator random = setup.random("steps");
         List<FaultKind> kinds = drawKinds(setup, focus, random);
         List<Step> steps = new ArrayList<>();
-        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, setup.members() > 5 || random.nextBoolean() ? 6 : 11);
-        boolean settles = random.nextInt(4) > 0; // otherwise the first fault may hit the cold start
+        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, setup.members() > 5 ? 5 : 12);
+        boolean settles = random.nextInt(3) > 0; // otherwise the first fault may hit the cold start
         for (double rest = 0, limit = longest; left > 0; limit = Math.min(limit, 150)) {
             FaultKind kind = kinds.get(random.nextInt(kinds.size()));
             boolean hibernates = kind == FaultKind.FULL_STOP && random.nextInt(4) == 0; // free, if nothing else runs
             double seconds = limit > 45 && random.nextInt(3) > 0 || limit > 150 ? random.nextDouble(0.3, 1) * limit : shortFault(random);
+            if (kind == FaultKind.PARTITION) seconds += 6; // so that the sides notice it
             seconds = hibernates ? logUniform(random, 60, 4 * DAY) : seconds + kind.incubation();
             if (settles || hibernates) steps.add(new Step(FaultKind.SETTLE, 0, 0, 0));
             double after = random.nextInt(4) == 0 ? logUniform(random, 0.001, 1) : random.nextDouble(8);
@@ -186,7 +187,11 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
             double[] times = DoubleStream.generate(() -> momentOf(span, random)).limit(others).sorted().toArray();
             for (int i = 0; i < others; i++) {
                 FaultKind other = kinds.get(random.nextInt(kinds.size()));
-                double lasts = random.nextInt(4) == 0 ? Math.clamp(span - times[i], 0.002, 150) : shortFault(random); // some end together
+                double lasts = switch (random.nextInt(4)) {
+                    case 0 -> Math.clamp(span - times[i], 0.002, 150); // they end together
+                    case 1 -> shortFault(random);
+                    default -> logUniform(random, 0.05, 10);
+                };
                 steps.add(new Step(other, times[i] - (i == 0 ? 0 : times[i - 1]), lasts + other.incubation(), steps.size() + 1));
             }
             left -= 1 + others;
@@ -210,8 +215,9 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         return switch (random.nextInt(6)) {
             case 0 -> logUniform(random, 0.002, 1);
             case 1 -> random.nextDouble(0.5, 4);
-            case 2, 3 -> random.nextDouble(3, 15);
-            default -> random.nextDouble(8, 45);
+            case 2, 3 -> random.nextDouble(3, 12);
+            case 4 -> random.nextDouble(8, 25);
+            default -> random.nextDouble(15, 45);
         };
     }
 
@@ -222,6 +228,6 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         List<FaultKind> urn = new ArrayList<>();
         for (FaultKind kind : possible) urn.addAll(Collections.nCopies(focus.weight(kind), kind));
         Collections.shuffle(urn, random);
-        return urn.subList(0, Math.min(urn.size(), random.nextInt(3, 8)));
+        return urn.subList(0, Math.min(urn.size(), random.nextInt(3, 7)));
     }
 }

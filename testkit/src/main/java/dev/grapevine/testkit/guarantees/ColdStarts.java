@@ -12,7 +12,7 @@ import java.util.List;
 /** Finds the moments at which the documentation allows members to go on without the data of earlier ones. */
 final class ColdStarts {
     /** A slow clock stretches a timeout, and a fast one shortens it. */
-    private static final double CLOCK_RATE = 0.9;
+    static final double CLOCK_RATE = 0.9;
 
     private ColdStarts() {}
 

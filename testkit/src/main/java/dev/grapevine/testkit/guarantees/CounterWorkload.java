@@ -22,7 +22,7 @@ final class CounterWorkload implements Workload {
     static final String TOTAL = "total";
     private static final String EXPIRING = "expiring";
     private static final int BITS = 40;
-    private static final int CHANGES_PER_DELETE = 13;
+    private static final int STEPS_PER_DELETE = 3;
     private static final Duration TIME_TO_LIVE = Duration.ofSeconds(5);
 
     record Count(String counter, long delta) {}
@@ -75,7 +75,7 @@ final class CounterWorkload implements Workload {
     @Override
     public void beforeEnd(Instance instance) {
         countSlowly(instance);
-        countOrDelete(instance);
+        count(instance, "deleted", 1);
     }
 
     @Override
@@ -109,13 +109,14 @@ final class CounterWorkload implements Workload {
         instance.call(new Count(name, delta), () -> counter(instance, name).add(delta));
     }
 
+    /** It deletes only while members may be apart, and so leaves the runs before that time to be folded. */
     private void countOrDelete(Instance instance) {
         String name = current("deleted");
-        if (names.contains(name) && instance.random().nextInt(CHANGES_PER_DELETE) == 0) {
+        double now = instance.history().now();
+        if (names.contains(name) && instance.history().had(now, now) && instance.random().nextInt(STEPS_PER_DELETE) == 0) {
             PNCounter counter = counter(instance, name);
             instance.call(new Delete(name, counter.value()), counter::delete);
-        }
-        count(instance, "deleted", 1);
+        } else if (instance.random().nextInt(3) == 0) count(instance, "deleted", 1);
     }
 
     private static PNCounter counter(Instance instance, String name) {

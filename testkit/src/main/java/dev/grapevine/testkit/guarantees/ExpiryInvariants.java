@@ -94,14 +94,14 @@ final class ExpiryInvariants {
         double since = process.startedAt();
         long millis = process.startedAtMillis();
         long latest = 0;
-        double rate = history.had(0, to, Cause.CLOCK) ? FASTEST_CLOCK : 1_000;
+        double drifting = history.disturbances(0, to, Cause.CLOCK).stream().mapToDouble(fault -> Math.min(fault.to(), to) - fault.from()).sum();
         for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class)) {
             if (jump.instance() != process || jump.at() > to) continue;
             if (jump.at() >= from - ExpiryWorkload.NOTICE_SECONDS) latest = Math.max(latest, jump.fact().fromMillis() + (long) (FASTEST_CLOCK * ExpiryWorkload.NOTICE_SECONDS));
             since = jump.at();
             millis = jump.fact().toMillis();
         }
-        return Math.max(latest, millis + (long) (rate * (Math.min(to, process.endedAt()) - since)));
+        return Math.max(latest, millis + (long) (1_000 * (Math.min(to, process.endedAt()) - since) + (FASTEST_CLOCK - 1_000) * drifting));
     }
 
     private static void neverRevived(History history, Checks checks) {

@@ -92,6 +92,7 @@ public final class Guarantees {
             Setup setup = history.setup();
             boolean hasDefaults = !setup.has(Option.CUSTOM_TIMES)
                     && !setup.has(Option.REAL_PROCESSES)
+                    && !setup.has(Option.REORDERING)
                     && setup.limits().isEmpty()
                     && history.instances().stream()
                             .allMatch(instance -> instance.pod().ringOptions().leaseTime().equals(RingOptions.DEFAULT.leaseTime()));

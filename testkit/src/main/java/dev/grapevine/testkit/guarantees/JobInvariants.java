@@ -68,6 +68,16 @@ final class JobInvariants {
         return Tenure.gaps(sessions, history.now()).stream().anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to));
     }
 
+    /** Returns whether the first member with a lease after such a time was not among the last before it. */
+    private static boolean hasReplacedAllWitnesses(History history, double from, double to) {
+        List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
+        sessions.sort(Comparator.comparingDouble(session -> session.from));
+        return Tenure.gaps(sessions, history.now()).stream()
+                .anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to)
+                        && sessions.stream().filter(last -> last.to == gap.from()).noneMatch(last ->
+                                sessions.stream().anyMatch(next -> next.owner == last.owner && next.from >= gap.to() && next.from < gap.to() + 1)));
+    }
+
     /** Returns whether the group has gone on although the last members with a lease had all ended. */
     private static boolean haveAllWitnessesEnded(History history, double from, double to) {
         List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
@@ -132,7 +142,7 @@ final class JobInvariants {
             if (run.at() < end - RETRY_SECONDS)
                 checks.require(
                         done.contains(run.fact().scheduledMillis())
-                                || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, run.at(), end))
+                                || Excuse.LOST_JOB_RECORD.applies(checks, hasReplacedAllWitnesses(history, run.at(), end))
                                 || Quorums.excusesTwoOwners(history, checks, run.at()),
                         run.at(), "scheduledMillis=" + run.fact().scheduledMillis(), () -> "no attempt has finished " + run.fact());
     }

@@ -58,7 +58,7 @@ final class JobWorkload implements Workload {
                 if (seconds > 0.5) instance.sleep(seconds);
                 outcome = Outcome.DONE;
             } catch (IllegalStateException e) {
-                if (!run.isCancelled() || instance.random().nextBoolean()) throw e; // some tasks just return when they are cancelled
+                if (!run.isCancelled() || instance.random().nextInt(4) == 0) throw e; // most tasks just return when they are cancelled
             } finally {
                 claims.remove(claim);
                 instance.record(new Ends(job, run.fencingToken(), run.isCancelled() ? Outcome.CANCELLED : outcome));

@@ -68,7 +68,8 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
     }
 
     private static boolean wasArbiterHalfAdded(History history, Checks.Violation violation) {
-        return Quorums.recentParticipants(history, violation.at()).map(instance -> instance.pod().hasArbiter()).distinct().count() > 1;
+        return Quorums.recentParticipants(history, violation.at()).map(instance -> instance.pod().hasArbiter()).distinct().count() > 1
+                && Quorums.hasWaitedForSeeds(history, violation.at());
     }
 
     private static boolean wasSeparatedRecently(History history, Checks.Violation violation) {

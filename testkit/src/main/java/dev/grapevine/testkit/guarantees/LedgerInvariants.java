@@ -80,7 +80,7 @@ final class LedgerInvariants {
         for (Event<Restored> start : history.events(Restored.class)) {
             Set<String> flushed = new TreeSet<>();
             for (Call<Flush> flush : flushes)
-                if (flush.succeeded() && flush.endedAt() <= start.at() && flush.caller().pod().disk() == start.instance().pod().disk())
+                if (flush.succeeded() && flush.caller().id() < start.instance().id() && flush.caller().pod().disk() == start.instance().pod().disk())
                     flushed.add(flush.operation().key());
             requireKeys(checks, flushed, start.fact().keys(), start, () -> ColdStarts.excusesSetAside(history, checks));
         }

@@ -80,14 +80,22 @@ final class Quorums {
         if (!wasSeparated(history, since, at)) return false;
         List<Instance> recent = recentParticipants(history, at).toList();
         boolean hasNewcomer = recent.stream().anyMatch(instance -> instance.startedAt() >= since);
+        boolean hasWaited = hasWaitedForSeeds(history, at);
         boolean hasSurplus = recent.stream().map(Instance::name).distinct().count() > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
         boolean hasNoArbiter = recent.stream().noneMatch(instance -> instance.pod().hasArbiter());
         boolean isCutOffAndGone = history.had(since, at, Cause.ARBITER_OUTAGE)
                 && !history.setup().has(Option.ARBITER_REQUIRED)
                 && (!history.setup().hasSeedProvider() || history.had(since, at, Cause.UNLISTED_PODS));
-        return Excuse.SECOND_COLD_START.applies(checks, hasNoArbiter && hasNewcomer && hasSurplus)
+        return Excuse.SECOND_COLD_START.applies(checks, hasNoArbiter && hasWaited && hasSurplus)
                 || Excuse.WHOLE_RING_CUT_OFF.applies(checks, hasNewcomer && isCutOffAndGone)
                 || Excuse.HIDDEN_SUSPEND.applies(checks, hidesASuspend(history, since, at));
+    }
+
+    /** Returns whether a newcomer may have given up on the seeds that it could not reach, or was never told of them. */
+    static boolean hasWaitedForSeeds(History history, double at) {
+        double since = history.lastHealthy(at);
+        double timeout = history.had(since, at, Cause.UNLISTED_PODS) ? 0 : ColdStarts.CLOCK_RATE * history.setup().coldStartTimeout();
+        return recentParticipants(history, at).anyMatch(instance -> instance.startedAt() >= since && instance.startedAt() + timeout <= at);
     }
 
     private static boolean hidesASuspend(History history, double from, double to) {
@@ -106,15 +114,14 @@ final class Quorums {
                 && ended + cutOff(history, since, at).size() > tolerated(history, since));
     }
 
-    /** Returns whether a ring without an arbiter may have lost half of its voters for good since it last ran undisturbed. */
+    /** Returns whether a ring without an arbiter may have lost half of its voters for good since it last ran undisturbed, or began. */
     static boolean mayHaveLostMajority(History history, double since, double at) {
         if (hasArbiter(history, at)) return false;
         if (tolerated(history, at) < 0) return true;
         Set<String> lost = participantsBetween(history, since, at).map(Instance::name).collect(Collectors.toCollection(HashSet::new));
         boolean hasEnded = participantsBetween(history, since, at).anyMatch(instance -> instance.endedAt() <= at);
         participants(history, at).forEach(instance -> lost.remove(instance.name()));
-        if (since == 0) return hasEnded; // the ring may have started with a bare majority
-        lost.addAll(cutOff(history, since, at));
+        lost.addAll(cutOff(history, history.lastHealthy(since), at));
         return hasEnded && lost.size() > tolerated(history, since);
     }
 

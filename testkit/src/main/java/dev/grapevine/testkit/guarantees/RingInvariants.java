@@ -23,6 +23,7 @@ import java.util.stream.DoubleStream;
 /** Exclusive ownership, and when keys have owners. */
 final class RingInvariants {
     private static final double RESTART = 15;
+    private static final double VOTERS_CHOSEN = 0.5;
     private static final double TAKEOVER = 60;
 
     /** None of these may keep a ring with an arbiter from having owners. */
@@ -99,7 +100,8 @@ final class RingInvariants {
         List<Owned> all = new ArrayList<>(leased(history));
         all.addAll(keys(history, RingWorkload.OPEN));
         for (Owned key : all) {
-            double ownedAt = 0; // the last healthy moment at which it had an owner
+            // The last healthy moment at which it had an owner, or else when the first members agreed to start the ring.
+            double ownedAt = key.tenures.isEmpty() ? 0 : Math.max(0, key.tenures.getFirst().from - VOTERS_CHOSEN);
             for (Period healthy : history.healthyPeriods()) {
                 double at = healthy.to() - 1e-6;
                 long owners = key.tenures.stream().filter(tenure -> tenure.covers(at)).count();

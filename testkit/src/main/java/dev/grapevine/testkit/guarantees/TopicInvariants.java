@@ -14,8 +14,10 @@ import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.testkit.history.Setup.Option;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,6 +34,7 @@ final class TopicInvariants {
             new Invariant("no-duplicates", TopicInvariants::noDuplicates),
             new Invariant("fifo-order", TopicInvariants::fifoOrder),
             new Invariant("message-or-loss-event", TopicInvariants::messageOrLossEvent),
+            new Invariant("no-silent-gaps", TopicInvariants::noSilentGaps),
             new Invariant("retained-reaches-newcomers", TopicInvariants::retainedReachesNewcomers),
             new Invariant("receipts-are-true", TopicInvariants::receiptsAreTrue),
             Guarantees.timed("slow-listener-delays-nobody", TopicInvariants::slowListenerDelaysNobody),
@@ -82,6 +85,22 @@ final class TopicInvariants {
                                 || isReportedLost(history, subscriber, published)
                                 || Excuse.COLD_START.applies(checks, ColdStarts.affected(history, published.at(), published.at())),
                         published.at(), message, () -> subscriber + " got neither " + message + " nor a loss event");
+            }
+    }
+
+    private static void noSilentGaps(History history, Checks checks) {
+        Map<Arrival, Double> arrivals = arrivals(history);
+        Map<List<Object>, List<Event<Published>>> streams = new LinkedHashMap<>();
+        for (Event<Published> published : Values.finalReads(history, Published.class))
+            streams.computeIfAbsent(List.of(published.instance(), published.fact().topic()), stream -> new ArrayList<>()).add(published);
+        for (Instance subscriber : history.running())
+            for (List<Event<Published>> stream : streams.values()) {
+                List<Boolean> got = stream.stream().map(published -> arrivals.containsKey(new Arrival(subscriber, published.fact().message(), false))).toList();
+                for (Event<Published> published : stream.subList(got.indexOf(true) + 1, got.lastIndexOf(true) + 1)) {
+                    String message = published.fact().message();
+                    checks.require(arrivals.containsKey(new Arrival(subscriber, message, false)) || isReportedLost(history, subscriber, published),
+                            published.at(), message, () -> subscriber + " got messages before and after " + message + ", but neither that nor a loss event");
+                }
             }
     }
 

@@ -24,7 +24,7 @@ final class TopicWorkload implements Workload {
     /** Retained as long, and ordered. */
     static final String FIFO = "fifo";
 
-    /** Retained for less than a partition lasts. */
+    /** Retained for less than a partition lasts, and ordered. */
     static final String BRIEF = "brief";
 
     static final Duration RETENTION = Duration.ofHours(12);
@@ -76,7 +76,7 @@ final class TopicWorkload implements Workload {
 
     private static Topic<byte[]> topic(Instance instance, String name) {
         Duration retention = name.equals(BRIEF) ? Duration.ofSeconds(5) : retention(instance.history().setup());
-        return instance.node().topic(name, Codec.BYTES, new TopicOptions(name.equals(FIFO) ? Guarantee.FIFO : Guarantee.RELIABLE, retention));
+        return instance.node().topic(name, Codec.BYTES, new TopicOptions(name.equals(RELIABLE) ? Guarantee.RELIABLE : Guarantee.FIFO, retention));
     }
 
     @Override
@@ -91,8 +91,8 @@ final class TopicWorkload implements Workload {
             String rumor = instance.unique("g");
             instance.call(new Gossip(rumor), () -> instance.node().gossip(Codec.STRING, rumor));
         }
-        if (random.nextInt(3) > 0) return;
-        String topic = instance.pick(TOPICS);
+        if (random.nextBoolean()) return;
+        String topic = random.nextInt(3) == 0 ? BRIEF : instance.pick(TOPICS);
         int count = random.nextInt(6) == 0 ? 4 : 1; // several at once share a batch
         for (int i = 0; i < count; i++) publish(instance, topic, random.nextInt(15) == 0 ? 5_000 : Values.padding(instance, 30));
     }

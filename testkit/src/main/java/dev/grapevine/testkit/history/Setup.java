@@ -29,8 +29,10 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         SHARED_MACHINES,
         /** Some members belong to another service, and open no rings. */
         BYSTANDERS,
-        /** Each of the first members starts when the one before is ready. */
+        /** The first members start within ten seconds, and not at once. */
         STAGGERED_START,
+        /** Before the first fault, some processes have written and ended. */
+        AGED,
         /** Each pod gets an address that was not used before. */
         NEW_ADDRESSES,
         /** Pods of another application get the addresses of dead members. */
@@ -63,6 +65,8 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         TCP_DROPPED,
         /** A firewall resets the TCP of some hosts. */
         TCP_REJECTED,
+        /** The network copies a tenth of the datagrams, and delays a few by up to 0.3 s. */
+        REORDERING,
         /** Some hosts have an MTU of 1,280 bytes. */
         SMALL_MTU,
         /** Some hosts are behind a TCP proxy. */
