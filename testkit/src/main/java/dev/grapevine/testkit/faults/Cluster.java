@@ -67,6 +67,10 @@ final class Cluster implements AutoCloseable {
 
     Revision revision;
     boolean isRollingOut;
+
+    /** The partition into which the next process starts, if any. */
+    @Nullable Injection cutsOffNextStart;
+
     Runnable onChange = () -> {};
     Consumer<Instance> onStart = instance -> {};
 
@@ -227,6 +231,8 @@ final class Cluster implements AutoCloseable {
         String disk = pod.disk() == Pod.NO_DISK ? "" : " with disk " + pod.disk();
         begin(Cause.START, instance, "starts on host " + pod.host() + disk, 0);
         if (bootingDefect == Revision.Defect.BLOCKED_PORT) NetworkFaults.blockWhileRunning(this, instance);
+        if (cutsOffNextStart != null) NetworkFaults.isolate(cutsOffNextStart, List.of(instance));
+        cutsOffNextStart = null;
         workloads.forEach(workload -> workload.start(instance));
         instance.after(0, () -> synchronize(instance));
         if (instance.random().nextBoolean()) onStart.accept(instance);

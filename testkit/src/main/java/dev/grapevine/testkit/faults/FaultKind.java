@@ -10,6 +10,7 @@ public enum FaultKind {
     SETTLE,
 
     PARTITION,
+    SHIFTING_PARTITION,
     ISOLATE_ALL,
     BRIDGE,
     ONE_WAY,
@@ -23,6 +24,7 @@ public enum FaultKind {
     CRASH,
     STOP,
     RESTART,
+    CRASH_ON_EVENT,
     CRASH_LOOP,
     MASS_CRASH,
     PAUSE,
@@ -87,6 +89,7 @@ public enum FaultKind {
         switch (this) {
             case SETTLE -> {}
             case PARTITION -> NetworkFaults.partition(fault, fault.someOf(fault.cluster.history.running()));
+            case SHIFTING_PARTITION -> NetworkFaults.shiftPartition(fault);
             case ISOLATE_ALL -> NetworkFaults.isolateAll(fault);
             case BRIDGE -> NetworkFaults.bridge(fault);
             case ONE_WAY -> NetworkFaults.oneWay(fault);
@@ -99,6 +102,7 @@ public enum FaultKind {
             case CRASH -> ProcessFaults.replace(fault, false);
             case STOP -> ProcessFaults.replace(fault, true);
             case RESTART -> ProcessFaults.restart(fault);
+            case CRASH_ON_EVENT -> ProcessFaults.crashOnEvent(fault);
             case CRASH_LOOP -> ProcessFaults.crashLoop(fault);
             case MASS_CRASH -> ProcessFaults.crashSeveral(fault);
             case PAUSE -> ProcessFaults.pause(fault);

@@ -40,7 +40,8 @@ enum Focus {
             case DISKS, DATABASE_SEEDS -> this == STATE ? 0.5 : 0.25;
             case EARLY_REAPING -> this == STATE ? 0.3 : 0.15;
             case KUBERNETES, NEW_ADDRESSES, LONG_COLD_START -> 0.4;
-            case ZONES, THREE_VOTERS, SLOW_REPLICATION, SHARED_MACHINES -> 0.3;
+            case THREE_VOTERS -> 0.5;
+            case ZONES, SLOW_REPLICATION, SHARED_MACHINES -> 0.3;
             case AGED -> this == STATE ? 0.4 : 0.1;
             case STAGGERED_START -> this == LEASES ? 0.4 : 0.15;
             case REORDERING -> this == LEASES ? 0.08 : 0.25;
@@ -58,7 +59,9 @@ enum Focus {
     int weight(FaultKind kind) {
         return switch (kind) {
             case SMALL_HEAP -> 100;
-            case PARTITION -> 20;
+            case PARTITION -> 16;
+            case SHIFTING_PARTITION -> 10;
+            case CRASH_ON_EVENT -> 6;
             case CRASH, RESTART, MASS_CRASH, CLOCK_JUMP, EXPIRED_CERTIFICATE -> 7;
             case SLOW_ARBITER, STUCK_PODS, ADD_ARBITER -> this == LEASES ? 8 : 1;
             case ARBITER_OUTAGE, FULL_STOP, PAUSE, ISOLATE_ALL, CHANGE_SETTINGS -> this == LEASES ? 5 : 2;

@@ -11,6 +11,7 @@ import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Setup.Option;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 
@@ -38,6 +39,22 @@ final class NetworkFaults {
             case 0 -> ServiceFaults.cutOff(fault, side, "that side");
             case 1 -> ServiceFaults.cutOff(fault, fault.oneIn(3) ? Topology.allBut(side) : side, "one side");
             default -> {}
+        }
+    }
+
+    /** Partitions that follow each other without a gap, so that some members carry news from one side to the other. */
+    static void shiftPartition(Injection fault) {
+        List<Instance> side = new ArrayList<>(fault.take(fault.cluster.history.running(), 1));
+        int stages = fault.random.nextInt(2, 4);
+        for (int stage = 0; stage < stages; stage++) {
+            Injection part = fault.lasting(fault.random.nextBoolean() ? fault.seconds : fault.random.nextDouble(0.5, 6));
+            List<Instance> running = fault.cluster.history.running();
+            side.retainAll(running);
+            if (!side.isEmpty()) isolate(part.lasting(part.seconds + 0.001), side);
+            fault.cluster.sleep(part.seconds);
+            List<Instance> others = fault.cluster.history.running().stream().filter(instance -> !side.contains(instance)).toList();
+            if (fault.random.nextBoolean()) side.clear();
+            side.addAll(fault.take(others, fault.oneIn(4) ? 2 : 1));
         }
     }
 

@@ -104,6 +104,12 @@ final class PlatformFaults {
         boolean isGraceful = fault.random.nextBoolean();
         boolean keepsNames = !fault.oneIn(3);
         double spread = fault.between(0.001, 10);
+        List<Instance> half = fault.take(fault.cluster.unclaimed(), fault.cluster.unclaimed().size() / 2);
+        if (!half.isEmpty() && fault.oneIn(3)) // the network comes back after the machines
+            fault.cluster.inBackground(() -> {
+                fault.cluster.sleep(fault.seconds);
+                NetworkFaults.isolate(fault.lasting(fault.random.nextDouble(5, 25)), half);
+            });
         fault.cluster.inParallel(fault.cluster.unclaimed(), victim -> {
             Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
             if (keepsNames) ProcessFaults.restart(own, victim, isGraceful, true);

@@ -1,11 +1,17 @@
 package dev.grapevine.testkit.faults;
 
 import dev.grapevine.testkit.history.Disturbance;
+import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.Instance;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Processes that crash, stop, restart or freeze, and application code that misbehaves. */
 final class ProcessFaults {
+    private static final double MAX_WAIT_SECONDS = 15;
+
     private ProcessFaults() {}
 
     static void replace(Injection fault, boolean isGraceful) {
@@ -45,6 +51,32 @@ final class ProcessFaults {
         return fault.cluster.restart(victim, keepsDisk);
     }
 
+    /**
+     * Kills a process just as it has done something for the first time, such as becoming ready or getting a lease. The
+     * windows after such moments are too short for a random time to hit.
+     */
+    static void crashOnEvent(Injection fault) {
+        Cluster cluster = fault.cluster;
+        Set<List<Object>> seen = new HashSet<>();
+        int next = 0;
+        for (double start = cluster.history.now(); cluster.history.now() < start + MAX_WAIT_SECONDS; cluster.sleep(0.02)) {
+            List<Event<?>> events = cluster.history.events();
+            List<Instance> candidates = new ArrayList<>();
+            for (; next < events.size(); next++) {
+                Event<?> event = events.get(next);
+                if (seen.add(List.of(event.instance(), event.fact().getClass())) && event.at() > start) candidates.add(event.instance());
+            }
+            candidates.retainAll(cluster.available());
+            if (candidates.isEmpty() || !fault.oneIn(3)) continue;
+            Instance victim = fault.pick(candidates);
+            cluster.claim(victim);
+            cluster.kill(victim, fault.oneIn(3));
+            cluster.sleep(fault.seconds);
+            cluster.replace(victim, fault.random);
+            return;
+        }
+    }
+
     /** Restarts a member again and again, while the only witness of its first writes may be cut off. */
     static void crashLoop(Injection fault) {
         fault.victim().ifPresent(victim -> {
@@ -58,7 +90,7 @@ final class ProcessFaults {
             }
             Instance current = victim;
             for (int i = 0; i < restarts; i++) {
-                current = restart(fault.lasting(0.01), current, false, !fault.oneIn(3));
+                current = restart(fault.lasting(0.01), current, fault.oneIn(4), !fault.oneIn(3));
                 fault.cluster.sleep(fault.between(0.1, 8));
             }
         });
@@ -75,8 +107,12 @@ final class ProcessFaults {
             fault.cluster.sleep(fault.random.nextDouble(spread));
             Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
             boolean isGraceful = isMixed && fault.random.nextBoolean();
-            if (keepsNames) restart(own, victim, isGraceful, true);
-            else replace(own, victim, isGraceful);
+            if (keepsNames != (isMixed && fault.oneIn(3))) {
+                Instance next = restart(own, victim, isGraceful, true);
+                if (next == victim || !isMixed || fault.random.nextBoolean()) return;
+                fault.cluster.sleep(fault.between(0.1, 4)); // and is ended again, before the cluster has recovered
+                restart(own, next, fault.random.nextBoolean(), true);
+            } else replace(own, victim, isGraceful);
         });
     }
 

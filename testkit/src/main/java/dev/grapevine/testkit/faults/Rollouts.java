@@ -49,6 +49,7 @@ final class Rollouts {
         cluster.isRollingOut = true;
         cluster.revision = next;
         Disturbance rollout = cluster.begin(Cause.ROLLOUT, Topology.all(), description, History.NEVER);
+        cluster.cutsOffNextStart = fault.oneIn(3) ? fault.lasting(fault.seconds + 30) : null;
         Predicate<Instance> isOld = instance -> instance.pod().revision() < next.number();
         replaceAll(fault, cluster.unclaimed().stream().filter(isOld).toList());
         cluster.await(() -> cluster.history.running().stream().noneMatch(isOld), History.NEVER); // those that other steps end

@@ -119,7 +119,7 @@ public final class Run {
             settle();
             return;
         }
-        cluster.sleep(step.after());
+        if (step.after() > 0) cluster.sleep(step.after());
         Injection fault = new Injection(cluster, plan.setup().random("step " + step.variant()), step.seconds());
         cluster.inBackground(() -> step.kind().inject(fault));
     }

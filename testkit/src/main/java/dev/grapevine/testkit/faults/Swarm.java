@@ -97,10 +97,10 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     private static int drawMembers(RandomGenerator random, double longest, Set<Option> options) {
         double draw = random.nextDouble();
         if (longest > 2_000 || options.contains(Option.LARGE_STATE)) return random.nextInt(2, 4);
-        if (draw < 0.14) return 1;
-        if (draw < 0.36) return 2;
-        if (draw < 0.8) return 3;
-        if (draw < 0.965 || longest > 150 || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(4, 6);
+        if (draw < 0.12) return 1;
+        if (draw < 0.35) return 2;
+        if (draw < 0.72) return 3;
+        if (draw < 0.97 || longest > 150 || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(4, 6);
         return (int) logUniform(random, 6, Plan.MAX_MEMBERS + 1);
     }
 
@@ -177,10 +177,11 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
             FaultKind kind = kinds.get(random.nextInt(kinds.size()));
             boolean hibernates = kind == FaultKind.FULL_STOP && random.nextInt(4) == 0; // free, if nothing else runs
             double seconds = limit > 45 && random.nextInt(3) > 0 || limit > 150 ? random.nextDouble(0.3, 1) * limit : shortFault(random);
-            if (kind == FaultKind.PARTITION) seconds += 6; // so that the sides notice it
+            if (kind == FaultKind.PARTITION || kind == FaultKind.SHIFTING_PARTITION) seconds += 6; // so that the sides notice it
             seconds = hibernates ? logUniform(random, 60, 4 * DAY) : seconds + kind.incubation();
             if (settles || hibernates) steps.add(new Step(FaultKind.SETTLE, 0, 0, 0));
             double after = random.nextInt(4) == 0 ? logUniform(random, 0.001, 1) : random.nextDouble(8);
+            if (steps.isEmpty() && random.nextBoolean()) after = 0; // before the members have met
             steps.add(new Step(kind, after + (settles || hibernates ? 0 : rest), seconds, steps.size() + 1));
             int others = hibernates ? 0 : Math.min(left - 1, random.nextInt(kind.incubation() > 0 ? 1 : 0, 5));
             double span = hibernates ? 0 : seconds - kind.incubation();

@@ -2,6 +2,8 @@ package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.Codec;
 import dev.grapevine.PNCounter;
+import dev.grapevine.testkit.history.Disturbance;
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Setup.Option;
 import dev.grapevine.testkit.history.Workload;
@@ -47,7 +49,10 @@ final class CounterWorkload implements Workload {
         String name = current("slow");
         if (!others.isEmpty() && others.stream().allMatch(Instance::isReady) && names.contains(name))
             instance.record(new Common(name, others.stream().mapToLong(other -> counter(other, name).value()).reduce(-1, (a, b) -> a & b)));
-        instance.after(instance.random().nextDouble(2), () -> countSlowly(instance));
+        instance.after(instance.random().nextDouble(2), () -> {
+            countSlowly(instance);
+            count(instance, deletable(instance), 1);
+        });
     }
 
     @Override
@@ -56,7 +61,7 @@ final class CounterWorkload implements Workload {
             case 0, 1 -> instance.call(new Count(TOTAL, 1), () -> counter(instance, TOTAL).add(1));
             case 2 -> count(instance, "up", 1);
             case 3 -> count(instance, "down", -1);
-            case 4 -> countOrDelete(instance);
+            case 4, 9 -> countOrDelete(instance);
             case 5 -> {
                 if (instance.random().nextInt(4) == 0) countSlowly(instance);
             }
@@ -75,7 +80,7 @@ final class CounterWorkload implements Workload {
     @Override
     public void beforeEnd(Instance instance) {
         countSlowly(instance);
-        count(instance, "deleted", 1);
+        count(instance, deletable(instance), 1);
     }
 
     @Override
@@ -96,6 +101,17 @@ final class CounterWorkload implements Workload {
         count(instance, "slow", 1);
     }
 
+    /** Each series of partitions begins a new counter, so that some members never see its first changes. */
+    private static String deletable(Instance instance) {
+        int series = 0;
+        double until = -1;
+        for (Disturbance partition : instance.history().disturbances(Cause.PARTITION)) {
+            if (partition.from() > until) series++;
+            until = Math.max(until, partition.to());
+        }
+        return "deleted" + series + "_";
+    }
+
     private String current(String prefix) {
         return prefix + changes.getOrDefault(prefix, 0) / BITS;
     }
@@ -111,12 +127,12 @@ final class CounterWorkload implements Workload {
 
     /** It deletes only while members may be apart, and so leaves the runs before that time to be folded. */
     private void countOrDelete(Instance instance) {
-        String name = current("deleted");
+        String name = current(deletable(instance));
         double now = instance.history().now();
         if (names.contains(name) && instance.history().had(now, now) && instance.random().nextInt(STEPS_PER_DELETE) == 0) {
             PNCounter counter = counter(instance, name);
             instance.call(new Delete(name, counter.value()), counter::delete);
-        } else if (instance.random().nextInt(3) == 0) count(instance, "deleted", 1);
+        } else if (instance.random().nextInt(3) == 0 || !names.contains(name)) count(instance, deletable(instance), 1);
     }
 
     private static PNCounter counter(Instance instance, String name) {

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.NodeHealth;
 import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance.Cause;
@@ -47,8 +48,7 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
             new KnownFault("small-heap-keeps-tombstones", Set.of("tombstones-are-collected"), during(Cause.MISCONFIGURATION)),
             new KnownFault("shared-clock-expires-values", Set.of("one-machine-expires-nothing"),
                     (history, violation) -> history.setup().has(Option.SHARED_MACHINES)),
-            new KnownFault("expired-values-fill-quota", Set.of("expiry-frees-quota"),
-                    (history, violation) -> !history.isHealthy(violation.at(), violation.at())));
+            new KnownFault("expired-values-fill-quota", Set.of("expiry-frees-quota", "expiry-leaves-nothing"), KnownFault::mayBeInMinority));
 
     /** Returns the known fault that explains a violation of an invariant; empty if it is a new one. */
     public static Optional<KnownFault> find(String invariant, History history, Checks.Violation violation) {
@@ -69,7 +69,16 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
 
     private static boolean wasArbiterHalfAdded(History history, Checks.Violation violation) {
         return Quorums.recentParticipants(history, violation.at()).map(instance -> instance.pod().hasArbiter()).distinct().count() > 1
-                && Quorums.hasWaitedForSeeds(history, violation.at());
+                && Quorums.hasWaitedForSeeds(history, violation.at())
+                && (!history.setup().hasSeedProvider()
+                        || history.had(history.lastHealthy(violation.at()), violation.at(), Cause.UNLISTED_PODS)
+                        || Quorums.participants(history, violation.at()).stream().filter(instance -> !instance.pod().hasArbiter()).count() < 2);
+    }
+
+    /** A member that is left alone cannot tell that from a minority. */
+    private static boolean mayBeInMinority(History history, Checks.Violation violation) {
+        return !history.isHealthy(violation.at(), violation.at())
+                || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), violation.at());
     }
 
     private static boolean wasSeparatedRecently(History history, Checks.Violation violation) {

@@ -17,6 +17,7 @@ import dev.grapevine.testkit.history.Disturbance;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -100,15 +101,25 @@ final class LedgerInvariants {
         for (Event<Replicated> done : history.events(Replicated.class)) {
             Replicated wait = done.fact();
             Set<String> holders = new TreeSet<>(wait.holders());
-            if (!holders.containsAll(wait.members())) addFormerHolders(history, done, holders);
+            if (!holders.containsAll(wait.members()) || !holders.containsAll(wait.live())) addFormerHolders(history, done, holders);
             boolean holds = holders.size() >= wait.count()
                     && switch (wait.reach()) {
-                        case ALL -> holders.containsAll(wait.members());
+                        case ALL -> holders.containsAll(wait.members()) && holders.containsAll(olderPeers(history, done));
                         case QUORUM -> 2 * wait.count() > hosts(history, wait.members());
                         case TWO -> wait.count() >= 2;
                     };
             checks.require(holds || ColdStarts.excusesSetAside(history, checks), done.at(), wait.key(), () -> "only " + holders + " have had the key of " + wait);
         }
+    }
+
+    /** Returns the live members that were there before the caller, and have been within reach all the time. */
+    private static List<String> olderPeers(History history, Event<Replicated> done) {
+        Instance caller = done.instance();
+        if (done.fact().holders().containsAll(done.fact().live()) || Quorums.wasSeparated(history, history.lastHealthy(done.at()), done.at())) return List.of();
+        return history.instances().stream()
+                .filter(peer -> peer.readyAt() < caller.startedAt() && peer.stoppedAt() > done.at() && done.fact().live().contains(peer.name()))
+                .map(Instance::name)
+                .toList();
     }
 
     private static void addFormerHolders(History history, Event<Replicated> done, Set<String> holders) {

@@ -34,8 +34,8 @@ final class LedgerWorkload implements Workload {
 
     record Await(String key, Reach reach, double timeout) implements Call.Timed {}
 
-    /** A wait has completed, and the key was readable on the holders. */
-    record Replicated(String key, Reach reach, int count, List<String> members, Set<String> holders) {}
+    /** A wait has completed, and the key was readable on the holders. The caller lists these members as live. */
+    record Replicated(String key, Reach reach, int count, List<String> members, Set<String> holders, List<String> live) {}
 
     record Flush(String key, double timeout) implements Call.Timed {}
 
@@ -116,7 +116,7 @@ final class LedgerWorkload implements Workload {
                     if (instance.history().setup().has(Option.REAL_PROCESSES)) return;
                     Set<String> holders = new TreeSet<>();
                     for (Instance other : instance.history().running()) if (map(other).get(key).isPresent()) holders.add(other.name());
-                    instance.record(new Replicated(key, reach, result.count(), result.members(), holders));
+                    instance.record(new Replicated(key, reach, result.count(), result.members(), holders, MemberWorkload.liveMembers(instance)));
                 });
     }
 

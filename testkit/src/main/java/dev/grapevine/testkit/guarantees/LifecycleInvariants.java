@@ -77,15 +77,17 @@ final class LifecycleInvariants {
     }
 
     private static void stableGeneration(History history, Checks checks) {
-        Map<Instance, Long> first = new HashMap<>();
         Map<Instance, Long> current = new HashMap<>();
         for (Event<Generation> event : history.events(Generation.class)) {
             Instance instance = event.instance();
-            long firstGeneration = first.computeIfAbsent(instance, absent -> event.fact().generation());
             Long before = current.put(instance, event.fact().generation());
-            boolean hadToOvertake = history.instances().stream()
+            // It is enough to be one ahead. A process that ended at once may not have shown its last generation.
+            long overtaken = history.instances().stream()
                     .filter(other -> other.id() < instance.id() && other.name().equals(instance.name()))
-                    .anyMatch(other -> current.getOrDefault(other, Long.MAX_VALUE) >= firstGeneration);
+                    .mapToLong(other -> other.isReady() ? current.getOrDefault(other, Long.MAX_VALUE - 1) : Long.MAX_VALUE - 1)
+                    .max()
+                    .orElse(0);
+            boolean hadToOvertake = event.fact().generation() <= overtaken + 1;
             checks.require(before == null || hadToOvertake || ColdStarts.excusesSetAside(history, checks), event.at(), instance.name(),
                     () -> instance + " changes its generation from " + before + " to " + event.fact().generation());
         }
