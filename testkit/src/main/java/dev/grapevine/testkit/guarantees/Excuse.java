@@ -18,6 +18,7 @@ enum Excuse {
     FORGOTTEN_TOKENS,
     LOST_JOB_RECORD,
     CLOCK_SET_BACK,
+    BEFORE_JOIN,
     OWN_FLOOD;
 
     /** Counts a use of this excuse if it applies, and returns whether it does. */

@@ -42,7 +42,7 @@ final class HealthInvariants {
 
     /** What a ring that has stopped takes with it. */
     private static final Set<Kind> WITHOUT_RING =
-            EnumSet.of(Kind.RING_UNAVAILABLE, Kind.JOB_OVERDUE, Kind.RATE_LIMIT_FAILING, Kind.RPC_FAILING, Kind.OPERATION_FAILING);
+            EnumSet.of(Kind.RING_UNAVAILABLE, Kind.COORDINATION_STALLED, Kind.JOB_OVERDUE, Kind.RATE_LIMIT_FAILING, Kind.RPC_FAILING, Kind.OPERATION_FAILING);
 
     static final List<Invariant> ALL = List.of(
             Guarantees.timed("failures-are-reported", HealthInvariants::failuresAreReported),

@@ -23,6 +23,8 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
     public static final List<KnownFault> ALL = List.of(
             new KnownFault("slow-arbiter-stalls-takeover", Set.of("arbiter-restores-owners"), during(Cause.SLOW_ARBITER)),
             new KnownFault("stuck-pods-stall-takeover", Set.of("arbiter-restores-owners"), during(Cause.STUCK_PODS)),
+            new KnownFault("vanished-ring-stalls-takeover", Set.of("arbiter-restores-owners", "every-key-owned"),
+                    (history, violation) -> !history.setup().hasSeedProvider() && violation.message().contains("it may still run at")),
             new KnownFault("idle-peer-costs-lease", Set.of("others-cost-no-lease"),
                     (history, violation) -> Quorums.hasLostQuorum(history, violation.at(), violation.at() + LockInvariants.WATCHED * history.setup().slowness())),
             new KnownFault("added-arbiter-splits-ring", EXCLUSION, KnownFault::wasArbiterHalfAdded),

@@ -83,9 +83,15 @@ final class TopicInvariants {
                 checks.require(
                         hasReceived
                                 || isReportedLost(history, subscriber, published)
-                                || Excuse.COLD_START.applies(checks, ColdStarts.affected(history, published.at(), published.at())),
+                                || Excuse.BEFORE_JOIN.applies(checks, wasAlone(history, subscriber, published)),
                         published.at(), message, () -> subscriber + " got neither " + message + " nor a loss event");
             }
+    }
+
+    /** Returns whether the subscriber had started cold, and had not met any other member yet. */
+    private static boolean wasAlone(History history, Instance subscriber, Event<Published> published) {
+        return ColdStarts.affected(history, published.at(), history.now())
+                && history.events(MemberWorkload.Joined.class).stream().noneMatch(joined -> joined.instance() == subscriber && joined.at() <= published.at());
     }
 
     private static void noSilentGaps(History history, Checks checks) {
