@@ -62,7 +62,9 @@ class ViolatedInvariantIT {
         try (recorder;
                 Binding binding = Environment.current().bind("a", Address.loopback(0), TransportMode.AUTO);
                 Driver driver = binding.run(recorder.wrap(account), DriverSettings.named("a"), MachineObserver.NONE)) {
-            assertThat(driver.command(new Withdraw(3))).succeedsWithin(Clusters.TIMEOUT).isEqualTo(7);
+            assertThat(driver.command(new Withdraw(3)))
+                    .succeedsWithin(Clusters.TIMEOUT)
+                    .isEqualTo(7);
             for (CompletableFuture<Object> result :
                     List.of(driver.command(new Withdraw(8)), driver.command(new Withdraw(-100))))
                 assertThat(result)
@@ -79,12 +81,18 @@ class ViolatedInvariantIT {
     @Test
     void healthNamesTheInvariantAndTheRecordingIsWritten() {
         try (Grapevine node = Clusters.local("a").record(directory).start()) {
-            node.state().lwwMap("config", Codec.STRING).put("the last key", "value").join();
+            node.state()
+                    .lwwMap("config", Codec.STRING)
+                    .put("the last key", "value")
+                    .join();
             ExtensionHost.of(node).driver().abort(new AssertionError("an account is never overdrawn"));
 
             Clusters.eventually("the node stops", node::isClosed);
             assertThat(node.health().isLive()).isFalse();
-            assertThat(node.health().reason(NodeHealth.Kind.CLOSED).orElseThrow().message())
+            assertThat(node.health()
+                            .reason(NodeHealth.Kind.CLOSED)
+                            .orElseThrow()
+                            .message())
                     .contains("an account is never overdrawn", "a bug in Grapevine");
             Clusters.eventually("the recording is written", () -> recorded().contains("the last key"));
         }

@@ -58,8 +58,8 @@ public final class MemberTree implements Recordable {
         indexes = new char[size()];
         ends = new char[size()];
         List<Integer> all = IntStream.range(0, size()).boxed().toList();
-        SpanningTree<Integer> tree =
-                new SpanningTree<>(i -> peers.get(i).name(), i -> peers.get(i).zone(), limits.get(Limit.TREE_FANOUT), salt);
+        SpanningTree<Integer> tree = new SpanningTree<>(
+                i -> peers.get(i).name(), i -> peers.get(i).zone(), limits.get(Limit.TREE_FANOUT), salt);
         place(tree, isFlat() ? all.stream().map(List::of).toList() : tree.branches(ROOT_ZONE, all), 0);
     }
 
@@ -67,7 +67,9 @@ public final class MemberTree implements Recordable {
         int position = first;
         for (List<Integer> branch : branches) {
             int index = branch.getFirst();
-            Invariant.check(position + branch.size() <= size() && ends[position] == 0, "each member has its own position in a tree");
+            Invariant.check(
+                    position + branch.size() <= size() && ends[position] == 0,
+                    "each member has its own position in a tree");
             positions[index] = (char) position;
             indexes[position] = (char) index;
             ends[position] = (char) (position + branch.size());

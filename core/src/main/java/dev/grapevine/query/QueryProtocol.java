@@ -177,7 +177,8 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         checkTimeout(start.timeoutNanos());
         if (context.limits().isReached(Limit.RUNNING_QUERIES, running.size()))
             throw new CommandRejectedException(
-                    RejectionReason.OVERLOADED, "too many running queries: the limit is " + context.limits().get(Limit.RUNNING_QUERIES));
+                    RejectionReason.OVERLOADED,
+                    "too many running queries: the limit is " + context.limits().get(Limit.RUNNING_QUERIES));
         long timeoutNanos = start.timeoutNanos() > 0
                 ? start.timeoutNanos()
                 : defaultTimeoutNanos(context.liveMembers(), gossipIntervalNanos);
@@ -241,7 +242,8 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
                 query.start.tags(),
                 query.start.payload());
         boolean direct = query.round < DIRECT_ROUNDS;
-        for (int sent = 0; query.remainingRecipients.hasNext() && !context.limits().isReached(Limit.QUERY_BATCH, sent); ) {
+        for (int sent = 0;
+                query.remainingRecipients.hasNext() && !context.limits().isReached(Limit.QUERY_BATCH, sent); ) {
             String member = query.remainingRecipients.next();
             // A member that acked is reachable and only slow, so it needs no relay.
             if (query.responses.containsKey(member) || !direct && query.acknowledged.contains(member)) continue;

@@ -31,7 +31,8 @@ final class ClaimBarrier {
 
     /** In smaller rings, direct claims cost as little and are faster. */
     static boolean isNeeded(RingMembers members, RingContext context) {
-        return context.limits().isExceeded(Limit.DIRECT_CLAIM_MEMBERS, members.live().size());
+        return context.limits()
+                .isExceeded(Limit.DIRECT_CLAIM_MEMBERS, members.live().size());
     }
 
     /** Returns how long a round may take in a ring of this size. */
@@ -92,7 +93,8 @@ final class ClaimBarrier {
 
     private SpanningTree.Links<RingMembers.Live> links(RingContext context) {
         if (links == null) {
-            links = new SpanningTree<>(RingMembers.Live::member, context.limits().get(Limit.TREE_FANOUT), 0)
+            links = new SpanningTree<>(
+                            RingMembers.Live::member, context.limits().get(Limit.TREE_FANOUT), 0)
                     .linksOf(context.selfName(), members.live());
             // A report for the next list may come before this node has that list. Its sender repeats it.
             reports.keySet()

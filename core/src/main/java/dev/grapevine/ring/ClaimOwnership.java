@@ -140,7 +140,9 @@ final class ClaimOwnership implements OwnershipStrategy {
         if (needsUpdate || now >= acquireNanos) update(context);
         if (weight > announcedWeight || holdings.isReleased()) announcedWeight = weight;
         Invariant.check(announcedWeight >= weight, "a member announces a higher weight before it claims slots for it");
-        Invariant.check(weight > 0 && unavailableReason.isEmpty() || holdings.slots().isEmpty(), "a member that takes no part holds no slots");
+        Invariant.check(
+                weight > 0 && unavailableReason.isEmpty() || holdings.slots().isEmpty(),
+                "a member that takes no part holds no slots");
         if (holdings.isReleased()) grantClaims(context);
         advanceClaimBarrier(context);
         if (now >= nextClaimNanos()) sendClaims(context);

@@ -30,7 +30,8 @@ final class Holdings {
         if (!lost.isEmpty()) revocation++;
         releasing = releasing.union(lost);
         owned = owned.changeTo(next, token);
-        assert isReleased() == releasing.isEmpty() : "slots are being released exactly while a revocation is unconfirmed";
+        assert isReleased() == releasing.isEmpty()
+                : "slots are being released exactly while a revocation is unconfirmed";
     }
 
     void clear() {

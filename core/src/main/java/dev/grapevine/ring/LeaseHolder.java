@@ -136,7 +136,9 @@ final class LeaseHolder {
         boolean leased = entry != null && !isResigning && !context.hasPassed(lease.until());
         if (!leased || limit == OwnershipStrategy.ABSENT) session = 0;
         else if (session == 0) session = ++lastSession;
-        Invariant.check(entry == null ? limit == OwnershipStrategy.ABSENT : limit <= entry.weight(), "a member holds slots for no more than the weight of its entry");
+        Invariant.check(
+                entry == null ? limit == OwnershipStrategy.ABSENT : limit <= entry.weight(),
+                "a member holds slots for no more than the weight of its entry");
         if (needsUpdate || limit != weight || leased != isLeased) {
             needsUpdate = false;
             weight = limit;
@@ -152,7 +154,8 @@ final class LeaseHolder {
         Slots missing = mine.minus(holdings.slots());
         if (missing.isEmpty()) return mine;
         List<Entry> owners = owners();
-        Invariant.check(owners.size() == table.participants().size(), "the table of owners is that of the configuration");
+        Invariant.check(
+                owners.size() == table.participants().size(), "the table of owners is that of the configuration");
         assert owners.contains(entry) : "a member takes slots only under its own entry";
         List<Progress> progress = owners.stream()
                 .map(other -> new Progress(other.since(), other.released(), releasing.get(other.id())))
@@ -180,7 +183,9 @@ final class LeaseHolder {
      * @param isLeaving whether the node gives up its vote
      */
     Report report(Goal goal, Attributes attributes, boolean isLeaving, RingContext context) {
-        Invariant.check(entry != null && !isResigning || holdings.slots().isEmpty(), "a member gives up its slots before its entry");
+        Invariant.check(
+                entry != null && !isResigning || holdings.slots().isEmpty(),
+                "a member gives up its slots before its entry");
         if (entry == null) {
             // Slots would be without an owner if they went to a node that cannot get a lease.
             boolean joins = goal.weight() != OwnershipStrategy.ABSENT && lease.reachesQuorum(context.nowNanos());

@@ -295,7 +295,8 @@ final class LeaseOwnership implements OwnershipStrategy {
     private void adopt(Configuration next, RingContext context) {
         Invariant.check(next.epoch() > configuration.epoch(), "epochs, and so fencing tokens, only grow");
         assert next.isValid() : "a configuration is sorted and has no more voters than its target";
-        if (next.firstEpoch() == configuration.firstEpoch() && next.votersEpoch() != configuration.votersEpoch()) CoverageProbe.VOTERS_CHANGED.hit();
+        if (next.firstEpoch() == configuration.firstEpoch() && next.votersEpoch() != configuration.votersEpoch())
+            CoverageProbe.VOTERS_CHANGED.hit();
         boolean votersChanged = next.votersEpoch() != configuration.votersEpoch();
         // One of two voters is evicted only with its own vote, after the other has been away.
         boolean hasConsented = proposer != null
@@ -347,9 +348,12 @@ final class LeaseOwnership implements OwnershipStrategy {
         if (!isBusy && poll.nextEpoch() > recoveryEpoch) {
             // Of concurrent takeovers the arbiter picks one, so this node takes part in all under one id.
             if (!recovery.usesArbiter() || now >= recoveryUntilNanos) giveUpVote(context);
-            Invariant.check(poll.nextEpoch() > highestToken, "a recovery starts above every token that its members know");
+            Invariant.check(
+                    poll.nextEpoch() > highestToken, "a recovery starts above every token that its members know");
             Invariant.check(!holder.isLeased(), "a member with a lease takes part in no recovery");
-            Invariant.check(recovery.usesArbiter() || proposer == null, "a member of a recovery votes in no earlier configuration");
+            Invariant.check(
+                    recovery.usesArbiter() || proposer == null,
+                    "a member of a recovery votes in no earlier configuration");
             recoveryEpoch = poll.nextEpoch();
             recoveryUntilNanos = now + time.promiseNanos() + Math.max(time.promiseNanos(), recoveryWaitNanos(now));
         }
@@ -402,9 +406,12 @@ final class LeaseOwnership implements OwnershipStrategy {
             if (configuration.epoch() == 0) renewNanos = 0; // one of them may know the configuration
         }
         holder.advance(goal, context);
-        Invariant.check(!holder.isLeased() || holder.hasEntry() && !context.hasPassed(lease.until()), "a member is leased only with an entry and within its time on both clocks");
+        Invariant.check(
+                !holder.isLeased() || holder.hasEntry() && !context.hasPassed(lease.until()),
+                "a member is leased only with an entry and within its time on both clocks");
         if (goal.weight() > announcedWeight || holdings.isReleased()) announcedWeight = goal.weight();
-        Invariant.check(announcedWeight != ABSENT || holdings.slots().isEmpty(), "a member that has withdrawn holds no slots");
+        Invariant.check(
+                announcedWeight != ABSENT || holdings.slots().isEmpty(), "a member that has withdrawn holds no slots");
         reachesQuorum = lease.reachesQuorum(now);
         if (!holder.isLeased()) countVoters(now);
         outages.update(holder.isLeased() ? hasFailedOwner : configuration.epoch() > 0 && goal.weight() != ABSENT, now);

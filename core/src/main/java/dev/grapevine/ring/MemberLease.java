@@ -38,7 +38,8 @@ final class MemberLease {
 
     /** Grants of different sets of voters do not add up, but a lease that they have made remains valid. */
     void onConfiguration(Configuration next) {
-        Invariant.check(next.leaseQuorum() >= next.paxosQuorum(), "the voters of any lease overlap those of any eviction");
+        Invariant.check(
+                next.leaseQuorum() >= next.paxosQuorum(), "the voters of any lease overlap those of any eviction");
         Configuration previous = configuration;
         configuration = next;
         if (next.votersEpoch() == previous.votersEpoch() && next.voters().equals(previous.voters())) return;
@@ -131,7 +132,8 @@ final class MemberLease {
 
     private void extend() {
         Deadline reached = reachedBy(configuration.leaseQuorum(), usable);
-        assert reached.nanos() <= grantedBy(configuration.paxosQuorum()).nanos() : "a lease ends before the grants of a majority of the voters do";
+        assert reached.nanos() <= grantedBy(configuration.paxosQuorum()).nanos()
+                : "a lease ends before the grants of a majority of the voters do";
         until = until.max(reached);
     }
 
@@ -140,7 +142,8 @@ final class MemberLease {
         Invariant.check(!sent.equals(Deadline.PAST), "a grant runs from a renewal that this lease has sent");
         granted[index] = granted[index].max(sent.plus(time.durationNanos()));
         usable[index] = usable[index].max(sent.plus(Math.min(time.millis(), maxMillis) * 1_000_000L));
-        Invariant.check(usable[index].nanos() <= granted[index].nanos(), "a lease is used for no longer than it was granted");
+        Invariant.check(
+                usable[index].nanos() <= granted[index].nanos(), "a lease is used for no longer than it was granted");
     }
 
     /** Returns until when this many of the present voters have granted the lease. */

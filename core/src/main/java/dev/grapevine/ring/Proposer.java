@@ -195,7 +195,8 @@ final class Proposer {
         highestBallot = (Math.max(highestBallot, voter.promisedBallot()) / Configuration.MAX_VOTERS + 1)
                         * Configuration.MAX_VOTERS
                 + index;
-        Invariant.check(highestBallot > voter.promisedBallot(), "a new ballot exceeds those that this voter has promised");
+        Invariant.check(
+                highestBallot > voter.promisedBallot(), "a new ballot exceeds those that this voter has promised");
         Invariant.check(highestBallot % Configuration.MAX_VOTERS == index, "no two voters use the same ballot");
         return highestBallot;
     }
@@ -211,7 +212,8 @@ final class Proposer {
     private void propose(RingContext context) {
         Invariant.check(ballot != 0 && proposal == null, "a ballot has one proposal");
         Invariant.check(promises.size() >= current.paxosQuorum(), "a proposal follows the promises of a majority");
-        assert promises.keySet().stream().allMatch(id -> current.voterIndex(id) >= 0) : "only the promises of voters count";
+        assert promises.keySet().stream().allMatch(id -> current.voterIndex(id) >= 0)
+                : "only the promises of voters count";
         long acceptedBallot = 0;
         for (Promise promise : promises.values())
             if (promise.acceptedBallot() > acceptedBallot) {
@@ -229,8 +231,11 @@ final class Proposer {
             }
             Invariant.check(next.epoch() > current.epoch(), "each configuration has a higher epoch");
             Invariant.check(next.firstEpoch() == current.firstEpoch(), "only a recovery begins a new term");
-            Invariant.check(next.votersEpoch() != current.votersEpoch() || next.voters().equals(current.voters()), "a change of voters is marked, so that the new ones wait out a lease");
-            assert expired.stream().noneMatch(id -> current.entry(id) != null && next.entry(id) != null) : "an evicted process loses its entry";
+            Invariant.check(
+                    next.votersEpoch() != current.votersEpoch() || next.voters().equals(current.voters()),
+                    "a change of voters is marked, so that the new ones wait out a lease");
+            assert expired.stream().noneMatch(id -> current.entry(id) != null && next.entry(id) != null)
+                    : "an evicted process loses its entry";
             proposal = new Proposal(ConfigurationDelta.between(current, next), List.copyOf(expired));
         }
         if (ballot == Prepare.PRE_VOTE) prepare(nextBallot(), context);

@@ -247,7 +247,8 @@ final class QuorumRecovery {
     private void claim(Takeover arbiter, RingContext context) {
         if (phase == Phase.WAITING && arbiter.record().equals(challenged)) {
             phase = Phase.CLAIMING;
-            Invariant.check(poll.nextEpoch() > challenged.epoch(), "a takeover starts above the epoch in the arbiter's record");
+            Invariant.check(
+                    poll.nextEpoch() > challenged.epoch(), "a takeover starts above the epoch in the arbiter's record");
             Invariant.check(challenged.isChallenged(), "a takeover replaces only a record that was challenged");
             arbiter.claim(poll.nextEpoch(), context);
         } else if (phase == Phase.WAITING || !arbiter.isCalling()) reset();
@@ -333,8 +334,12 @@ final class QuorumRecovery {
             asked.retainAll(replies.keySet());
             startPoll(Phase.COLLECTING_VOTES, epoch + context.random().nextLong(EPOCHS_PER_MILLI), context);
         } else {
-            Invariant.check(phase == Phase.COLLECTING_VOTES, "the wait for old leases starts after the members have given up their votes");
-            Invariant.check(usesArbiter || replies.size() >= Configuration.majority(expected), "without an arbiter, a recovery takes a majority of the expected members");
+            Invariant.check(
+                    phase == Phase.COLLECTING_VOTES,
+                    "the wait for old leases starts after the members have given up their votes");
+            Invariant.check(
+                    usesArbiter || replies.size() >= Configuration.majority(expected),
+                    "without an arbiter, a recovery takes a majority of the expected members");
             phase = Phase.WAITING;
             timeoutNanos = context.nowNanos() + waitMillis * MS;
             dueNanos = Math.min(dueNanos, timeoutNanos);
@@ -342,9 +347,12 @@ final class QuorumRecovery {
     }
 
     private void commit(RingMembers members, RingContext context) {
-        Invariant.check(context.nowNanos() >= timeoutNanos, "a recovery waits until the leases of its members have ended");
+        Invariant.check(
+                context.nowNanos() >= timeoutNanos, "a recovery waits until the leases of its members have ended");
         Invariant.check(poll.nextEpoch() > 0, "a recovery has collected votes for its epoch");
-        Invariant.check(!usesArbiter || takeover != null && takeover.hasWon(), "with an arbiter, only the winner of its record recovers a ring");
+        Invariant.check(
+                !usesArbiter || takeover != null && takeover.hasWon(),
+                "with an arbiter, only the winner of its record recovers a ring");
         // Keys and votes are wasted on a member that has gone meanwhile.
         replies.keySet().removeIf(name -> members.live(name) == null);
         long epoch = poll.nextEpoch();

@@ -86,7 +86,8 @@ final class RenewalBatcher {
     void onRequest(Address from, BatchRenew request, RingContext context) {
         // A request for others was meant for an earlier member at this address. Its sender turns to the voters.
         if (!request.members().intersects(self.subtree())) return;
-        if (context.limits().isReached(Limit.RENEWALS_PER_BATCH, waiting.size()) || context.limits().isReached(Limit.RENEWAL_BATCHES, batches.size())) return; // so does this one's
+        if (context.limits().isReached(Limit.RENEWALS_PER_BATCH, waiting.size())
+                || context.limits().isReached(Limit.RENEWAL_BATCHES, batches.size())) return; // so does this one's
         waiting.add(new Request(from, request));
         next.add(request.members(), context.nowNanos());
     }

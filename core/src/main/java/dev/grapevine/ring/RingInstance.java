@@ -154,7 +154,9 @@ final class RingInstance {
                 hasLeft() ? "this node has left" : ownership.unavailableReason(),
                 warning.isEmpty() ? ownership.warning() : warning,
                 ownership.arbiterError());
-        Invariant.check(published == null || state.revocation() >= published.revocation(), "revocations are published in order");
+        Invariant.check(
+                published == null || state.revocation() >= published.revocation(),
+                "revocations are published in order");
         Invariant.check(!hasLeft() || holdings.slots().isEmpty(), "a member that has left a ring holds no slots");
         Deadline until = hasLeft() ? Deadline.PAST : ownership.validUntil();
         // Other threads read between the two events, so a renewal must never seem to cover slots that were revoked.

@@ -88,7 +88,8 @@ final class TermLease {
     }
 
     private ArbiterRecord updated(ArbiterRecord record, RingContext context) {
-        Invariant.check(record.term() <= configuration.firstEpoch(), "a voter never overwrites the record of a later term");
+        Invariant.check(
+                record.term() <= configuration.firstEpoch(), "a voter never overwrites the record of a later term");
         List<Address> voters = new ArrayList<>();
         for (Process voter : Configuration.alwaysNeedArbiter(configuration.entries())
                 ? List.<Process>of()

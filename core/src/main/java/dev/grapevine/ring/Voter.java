@@ -68,7 +68,8 @@ final class Voter {
         boolean votersMayChange =
                 acceptedBallot > 0 && accepted.next().changes().votersEpoch() != configuration.votersEpoch();
         if (votersMayChange || evicting.contains(process) || !hasEntry(process)) return false;
-        assert !accepted.evicted().contains(process) : "a voter grants nothing to a process whose eviction it has accepted";
+        assert !accepted.evicted().contains(process)
+                : "a voter grants nothing to a process whose eviction it has accepted";
         Invariant.check(acceptedBallot == 0 || isUndecided, "a voter knows that what it has accepted may be chosen");
         grantedNanos.put(process, nowNanos);
         return true;
@@ -142,7 +143,8 @@ final class Voter {
             return null;
         }
         Invariant.check(promisedBallot >= acceptedBallot, "the ballots that a voter accepts never decrease");
-        assert accept.proposal().evicted().stream().noneMatch(process -> mayHoldLease(process, nowNanos)) : "a voter accepts an eviction only after the lease has ended, and renews it no more";
+        assert accept.proposal().evicted().stream().noneMatch(process -> mayHoldLease(process, nowNanos))
+                : "a voter accepts an eviction only after the lease has ended, and renews it no more";
         acceptedBallot = promisedBallot;
         accepted = accept.proposal();
         return new Accepted(configuration.epoch(), acceptedBallot, id);

@@ -173,7 +173,9 @@ final class RpcChannel {
             fallbackUntilNanos = now + fallbackNanos;
             retransmitReliably();
         }
-        while (!unsent.isEmpty() && now >= backoffUntilNanos && !Limit.UNACKED_RPC_FRAMES.crossedIf(unacked.size() >= maxUnacked)) {
+        while (!unsent.isEmpty()
+                && now >= backoffUntilNanos
+                && !Limit.UNACKED_RPC_FRAMES.crossedIf(unacked.size() >= maxUnacked)) {
             Frame next = unsent.element();
             if (next.expiryNanos <= now) releasePayload(next);
             if (isReliable && inFlightBytes > 0 && inFlightBytes + next.bytes > RELIABLE_WINDOW_BYTES) break;
@@ -185,7 +187,9 @@ final class RpcChannel {
                 retransmitReliably();
                 continue;
             }
-            Invariant.check(unacked.isEmpty() || unacked.getLast().sequence + 1 == next.sequence, "frames are sent in order and without gaps");
+            Invariant.check(
+                    unacked.isEmpty() || unacked.getLast().sequence + 1 == next.sequence,
+                    "frames are sent in order and without gaps");
             unacked.add(unsent.remove());
             next.sent = true;
             next.sentNanos = now;
@@ -193,7 +197,9 @@ final class RpcChannel {
             ackDueNanos = Long.MAX_VALUE;
             send(message, effects);
         }
-        Invariant.check(unacked.isEmpty() ? inFlightBytes == 0 : inFlightBytes >= 0, "the bytes in flight are those of the unacked frames");
+        Invariant.check(
+                unacked.isEmpty() ? inFlightBytes == 0 : inFlightBytes >= 0,
+                "the bytes in flight are those of the unacked frames");
         if (now >= ackDueNanos) sendAck(effects);
         long due = ackDueNanos;
         if (!unsent.isEmpty() && backoffUntilNanos > now) due = Math.min(due, backoffUntilNanos);

@@ -299,7 +299,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Session session = previous != null && !previous.openedBlindly && peerSession.number() > 0
                 ? previous.session
                 : new Session(self.generation(), ++sessions);
-        RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers, queuedBytes, context.limits());
+        RpcChannel channel =
+                new RpcChannel(self.name(), session, peer, peerSession, address, timers, queuedBytes, context.limits());
         channels.put(peer, channel);
         return channel;
     }

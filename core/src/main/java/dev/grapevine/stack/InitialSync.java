@@ -280,7 +280,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             if (!asked.isEmpty()) silentPolls++;
             unanswered = new HashSet<>();
             for (Address peer : asked)
-                if (!hasResponded(peer) && unanswered.size() < context.limits().get(Limit.ALL_TO_ALL_SYNC_MEMBERS)) unanswered.add(peer);
+                if (!hasResponded(peer) && unanswered.size() < context.limits().get(Limit.ALL_TO_ALL_SYNC_MEMBERS))
+                    unanswered.add(peer);
             asked.clear();
             for (Wait wait : waits)
                 wait.targets.forEach((peer, target) -> {

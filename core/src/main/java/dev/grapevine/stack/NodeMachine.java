@@ -124,7 +124,8 @@ public final class NodeMachine implements Machine {
                 settings.tags(),
                 PROTOCOL,
                 PROTOCOL);
-        membership = new Membership(self, settings.membership(), settings.protocols().limits(), random.split());
+        membership =
+                new Membership(self, settings.membership(), settings.protocols().limits(), random.split());
         transport = new Transport(
                 new Transport.Config(
                         settings.cluster(),

@@ -42,7 +42,11 @@ public record ProtocolSettings(
 
     /** Creates settings with the default limits. */
     public ProtocolSettings(
-            long bufferBytes, long topicBufferBytes, long stateBytesPerSecond, long historyNanos, boolean persistState) {
+            long bufferBytes,
+            long topicBufferBytes,
+            long stateBytesPerSecond,
+            long historyNanos,
+            boolean persistState) {
         this(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persistState, Limits.DEFAULT);
     }
 

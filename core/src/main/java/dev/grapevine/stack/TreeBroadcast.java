@@ -177,7 +177,8 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
         Member self = context.self();
         long start = MemberHashes.hash(self.name());
         List<Member> arc = context.livePeersInArc(start, message.subtree().length());
-        var branches = new Broadcast(context.limits().get(Limit.TREE_FANOUT), salt(message)).branches(self, start, message.subtree(), arc);
+        var branches = new Broadcast(context.limits().get(Limit.TREE_FANOUT), salt(message))
+                .branches(self, start, message.subtree(), arc);
         for (Broadcast.Branch branch : branches) {
             Limit.TREE_FANOUT.crossedIf(!branch.isLeaf());
             Message part = message.with(branch.subtree(), 0);
@@ -202,7 +203,8 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
                 .filter(peer ->
                         peer.zone().equals(silent.zone()) && !peer.name().equals(silent.name()))
                 .toList();
-        var tree = new SpanningTree<Member>(member -> member, context.limits().get(Limit.TREE_FANOUT), salt(lost.message()));
+        var tree = new SpanningTree<Member>(
+                member -> member, context.limits().get(Limit.TREE_FANOUT), salt(lost.message()));
         Member gateway = others.isEmpty() ? silent : others.get(tree.gatewayIndex(others));
         sendToGateway(gateway, lost.message(), lost.attempt() + 1, context);
     }

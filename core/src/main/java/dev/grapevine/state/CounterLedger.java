@@ -90,7 +90,9 @@ final class CounterLedger {
             watermark = Math.max(watermark, line.timestamp);
         }
         lines.values().removeIf(line -> line.timestamp <= watermark);
-        Invariant.check(watermark == watermarkBefore || watermark < end, "the watermark stays below every run that has an entry");
+        Invariant.check(
+                watermark == watermarkBefore || watermark < end,
+                "the watermark stays below every run that has an entry");
         if (watermark > watermarkBefore) CoverageProbe.COUNTER_WATERMARK_RAISED.hit();
         folds = Math.min(MAX_FOLDS, folds + 1);
     }
@@ -107,7 +109,8 @@ final class CounterLedger {
     }
 
     void write(Fields out) {
-        assert lines.values().stream().allMatch(line -> line.timestamp >= watermark && line.fold <= folds) : "a ledger has lines only for past folds and above its watermark";
+        assert lines.values().stream().allMatch(line -> line.timestamp >= watermark && line.fold <= folds)
+                : "a ledger has lines only for past folds and above its watermark";
         out.varint(watermark);
         sum.write(out);
         out.varint(folds);

@@ -30,7 +30,6 @@ public final class CounterState {
     /** The least number of ended runs that are folded at once. */
     private static final int RUNS_PER_FOLD = 4;
 
-
     /** A step of compaction: entries to delete, and perhaps a new ledger for the entry of {@code base}. */
     record Compaction(List<StateKey> deleted, @Nullable CounterRun base, CounterLedger ledger) {
         boolean isEmpty() {
@@ -65,7 +64,9 @@ public final class CounterState {
             else (isAbove ? open : late).add(run);
         }
         for (CounterRun run : folded) ledger.add(run.id(), run.timestamp(), run.totals());
-        Invariant.check(open.size() + folded.size() + late.size() + revived.size() == runs.size(), "each run of a counter counts in one way");
+        Invariant.check(
+                open.size() + folded.size() + late.size() + revived.size() == runs.size(),
+                "each run of a counter counts in one way");
     }
 
     static int runsPerFold(Limits limits) {
@@ -142,7 +143,8 @@ public final class CounterState {
         List<StateKey> deletedKeys = deleted.stream().map(CounterRun::key).toList();
         List<CounterRun> ended = ended(isRunning);
         // A failed member may return with later totals, or with a delete of runs but not of their base.
-        boolean folds = allLive ? ended.size() >= runsPerFold(limits) : limits.isReached(Limit.COUNTER_RUNS, ended.size());
+        boolean folds =
+                allLive ? ended.size() >= runsPerFold(limits) : limits.isReached(Limit.COUNTER_RUNS, ended.size());
         int maxRuns = limits.get(Limit.COUNTER_RUNS);
         if (base == null || !folds && late.isEmpty() && (isStored || !allLive && base.ledger() == null))
             return new Compaction(deletedKeys, null, ledger);

@@ -102,7 +102,8 @@ final class DeltaPuller {
                 known.wasOfferedAgain = true;
             }
 
-            if (!isWanted(offered, offer.isStream()) || context.limits.isReached(Limit.ORIGINS_PER_PULL, source.origins.size())) continue;
+            if (!isWanted(offered, offer.isStream())
+                    || context.limits.isReached(Limit.ORIGINS_PER_PULL, source.origins.size())) continue;
             if (!offer.isBinding() && !zoneFallback.admits(from, offered.origin())) continue;
             Wanted wanted = new Wanted();
             wanted.advancedNanos = context.nowNanos;
@@ -126,7 +127,8 @@ final class DeltaPuller {
     }
 
     private void pull(Address peer, Source source) {
-        assert pulled.keySet().containsAll(source.origins.keySet()) : "an origin that is pulled is marked, so that it has one source";
+        assert pulled.keySet().containsAll(source.origins.keySet())
+                : "an origin that is pulled is marked, so that it has one source";
         source.origins.forEach((origin, wanted) -> wanted.askedVersion = context.versionOf(origin));
         lastPullId = lastPullId % Pull.MAX_ID + 1;
         source.pullId = lastPullId;

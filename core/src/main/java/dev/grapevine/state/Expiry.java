@@ -50,7 +50,9 @@ final class Expiry {
             purge(key, this::isOwnAndDue);
         }
         if (deadlines.hasWaited(TAKEOVER_NANOS)) remaining = purgeOverdue(remaining);
-        long sleepNanos = Limit.EXPIRIES_PER_INPUT.crossedIf(remaining == 0) ? 1 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
+        long sleepNanos = Limit.EXPIRIES_PER_INPUT.crossedIf(remaining == 0)
+                ? 1
+                : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
         context.timers.set(ReplicaContext.Timer.EXPIRE_VALUES, context.nowNanos + sleepNanos);
     }
 
@@ -96,7 +98,8 @@ final class Expiry {
         // slower clock that this was an expiry.
         boolean leavesDelete = (Namespaces.isLww(key) || !key.isShared()) && purged.contains(entry.latest());
         Origin origin = context.originFor(key);
-        if (!context.isLocalOrigin(purged.getFirst().origin().hash())) CoverageProbe.EXPIRED_VALUE_PURGED_FOR_WRITER.hit();
+        if (!context.isLocalOrigin(purged.getFirst().origin().hash()))
+            CoverageProbe.EXPIRED_VALUE_PURGED_FOR_WRITER.hit();
         store.purge(origin, key, purged, leavesDelete ? entry.latest() : null);
         context.onLocalWrite(origin);
     }

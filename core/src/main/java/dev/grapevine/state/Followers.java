@@ -111,7 +111,8 @@ final class Followers {
     void onPull(Address peer, Pull pull) {
         for (OriginVersion version : pull.versions()) {
             Key key = new Key(peer, version.origin());
-            if (context.isLocalOrigin(key.origin) && (followers.containsKey(key) || !context.limits.isReached(Limit.FOLLOWERS, followers.size())))
+            if (context.isLocalOrigin(key.origin)
+                    && (followers.containsKey(key) || !context.limits.isReached(Limit.FOLLOWERS, followers.size())))
                 onPull(followers.computeIfAbsent(key, absent -> new Follower(key.origin)), version);
         }
     }

@@ -169,7 +169,8 @@ final class FullReconciliation {
 
     /** Requests the entries once the differences are known. */
     private void onDifferences(InitiatorSession session, Effect.Ended ended) {
-        if (ended.method() == Method.NONE || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())) {
+        if (ended.method() == Method.NONE
+                || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())) {
             endSession(true);
             return;
         }
@@ -244,7 +245,8 @@ final class FullReconciliation {
         if (session.receivedCount != finished.sentCount()) return; // a batch was lost with its stream
         if (session.peerDigest.isEmpty())
             session.peerDigest = Arrays.stream(finished.digests()).findFirst();
-        if (context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size()) || !finished.continues(session.peerDigest.orElse(0))) {
+        if (context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())
+                || !finished.continues(session.peerDigest.orElse(0))) {
             endSession(true);
             return;
         }
@@ -279,7 +281,9 @@ final class FullReconciliation {
             return;
         }
         Invariant.check(!isMerging, "a peer's progress is adopted after its entries");
-        Invariant.check(session.receivedCount == finished.sentCount(), "a peer's progress is adopted only with all entries that it sent");
+        Invariant.check(
+                session.receivedCount == finished.sentCount(),
+                "a peer's progress is adopted only with all entries that it sent");
         CoverageProbe.RECONCILIATION_FINISHED.hit();
         limit.onReconciled();
         boolean hadGap = mayHaveGap();
@@ -310,7 +314,8 @@ final class FullReconciliation {
         // The message may be a duplicate. The peer may use either response, so track changes since the first.
         if (before != null && before.completed == null) return;
         responderSessions.remove(sessionKey);
-        while (context.limits.isReached(Limit.RECONCILIATION_SESSIONS, responderSessions.size())) responderSessions.pollFirstEntry();
+        while (context.limits.isReached(Limit.RECONCILIATION_SESSIONS, responderSessions.size()))
+            responderSessions.pollFirstEntry();
         responderSessions.put(sessionKey, new ResponderSession(context.nowNanos));
     }
 
@@ -318,7 +323,9 @@ final class FullReconciliation {
         ResponderSession session = responderSessions.get(new SessionKey(from, fetch.exchange()));
         // If too much has changed, the peer retries later. One that asks for all other entries needs no list of
         // changes.
-        if (session == null || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size()) && !fetch.allOthers()) return;
+        if (session == null
+                || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())
+                        && !fetch.allOthers()) return;
         // A node initiates one session at a time, so it has abandoned any other that it fetched from.
         responderSessions
                 .entrySet()

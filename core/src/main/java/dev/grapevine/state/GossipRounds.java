@@ -60,7 +60,8 @@ final class GossipRounds {
     void onAdvanced(OriginLog log) {
         log.changedNanos = context.nowNanos;
         latestChanged.addFirst(log);
-        while (context.limits.isExceeded(Limit.RECENT_ORIGINS, latestChanged.size()) || !isRecent(latestChanged.getLast())) latestChanged.removeLast();
+        while (context.limits.isExceeded(Limit.RECENT_ORIGINS, latestChanged.size())
+                || !isRecent(latestChanged.getLast())) latestChanged.removeLast();
         requestedUntilNanos.remove(log.origin.hash());
     }
 

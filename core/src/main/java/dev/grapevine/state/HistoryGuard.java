@@ -107,8 +107,8 @@ final class HistoryGuard {
 
     private boolean mayBeForgotten(OriginLog log, Position peer) {
         // A new process is younger than the horizon, whatever the wall clocks say.
-        if (log.origin.equals(context.sharedOrigin)
-                && context.nowNanos - startedNanos < window * NANOS_PER_STEP) return false;
+        if (log.origin.equals(context.sharedOrigin) && context.nowNanos - startedNanos < window * NANOS_PER_STEP)
+            return false;
         return log.origin.shared() && log.startedMillis <= peer.horizonMillis();
     }
 

@@ -53,7 +53,8 @@ final class PullResponder {
     }
 
     private void add(Address from, int pullId, int maxBytes, Map<Long, Long> versions) {
-        if (context.limits.isReached(Limit.WAITING_PULLS, waiting.size()) && !waiting.containsKey(from)) return; // the peer asks another one
+        if (context.limits.isReached(Limit.WAITING_PULLS, waiting.size()) && !waiting.containsKey(from))
+            return; // the peer asks another one
         long untilNanos = context.nowNanos + HOLD_INTERVALS * context.settings.intervalNanos();
         waiting.put(from, new Waiting(pullId, maxBytes, versions, untilNanos));
     }

@@ -84,7 +84,8 @@ final class ReplicationWaits {
                     "cannot wait for " + members + " replicas: only " + context.view.size() + " members are live");
         if (context.limits.isReached(Limit.REPLICATION_WAITS, timeouts.size()))
             throw new CommandRejectedException(
-                    RejectionReason.OVERLOADED, "too many pending replication waits: the limit is " + context.limits.get(Limit.REPLICATION_WAITS));
+                    RejectionReason.OVERLOADED,
+                    "too many pending replication waits: the limit is " + context.limits.get(Limit.REPLICATION_WAITS));
         add(
                 new Wait(id, new Goal(origin, members), version, viewChanges),
                 context.nowNanos + Math.clamp(command.timeoutNanos(), 0, Long.MAX_VALUE / 4));

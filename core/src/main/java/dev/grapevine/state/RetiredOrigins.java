@@ -103,7 +103,8 @@ record RetiredOrigins(Position position, long[] rows) {
     /** Advances the horizon, at most to {@link Position#count}, and forgets what lies well before it. */
     RetiredOrigins withHorizon(long horizon, long horizonMillis, Limits limits) {
         if (horizon <= position.horizon) return this;
-        Invariant.check(rows.length == COLUMNS * position.size, "a history has a row for each retirement that it keeps");
+        Invariant.check(
+                rows.length == COLUMNS * position.size, "a history has a row for each retirement that it keeps");
         long millis = Math.max(horizonMillis, position.horizonMillis);
         for (int at = 0; at < offsetAfter(horizon); at += COLUMNS) millis = Math.max(millis, rows[at + 2]);
         // Some are kept beyond the horizon, because a replica that was apart has counted retirements of its own.

@@ -122,7 +122,8 @@ final class Scuttlebutt {
         List<Integer> listed = new ArrayList<>();
         for (int i = 0; i < local.length; i++) if (local[i] != remote[i]) listed.add(i);
         // So that one exchange costs little however many origins differ, and a new node loads from many peers.
-        while (context.limits.isExceeded(Limit.LISTED_BUCKETS, listed.size())) listed.remove(context.random.nextInt(listed.size()));
+        while (context.limits.isExceeded(Limit.LISTED_BUCKETS, listed.size()))
+            listed.remove(context.random.nextInt(listed.size()));
         // Digests must not starve deltas. When the budget is low, send a small random subset.
         long minBytes = Math.min(outbox.datagramBytes, (long) outbox.gossipBudget.capacity() / 2);
         if (outbox.gossipBudget.available(context.nowNanos) < minBytes) {

@@ -100,7 +100,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
      *     node's hash tables. It affects only speed
      */
     public StateReplica(String name, long generation, StateSettings settings, RandomGenerator random, long hashSecret) {
-        this(name, generation, settings, random, new StateStore(TombstoneCollector.SPARE_ORIGINS, hashSecret, settings.limits()));
+        this(
+                name,
+                generation,
+                settings,
+                random,
+                new StateStore(TombstoneCollector.SPARE_ORIGINS, hashSecret, settings.limits()));
     }
 
     /** Creates a replica that takes ownership of {@code store}, the state of an earlier process of this node. */

@@ -10,7 +10,8 @@ import dev.grapevine.core.Limits;
  * @param bytesPerSecond average bandwidth limit, {@code >= 1024}; {@link #UNLIMITED} for none
  * @param maxBytes the memory for application data; see {@link SizeLimit}
  */
-public record StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes, Limits limits) {
+public record StateSettings(
+        long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes, Limits limits) {
     /** The {@link #bytesPerSecond} with which only the network and the receivers set the pace. */
     public static final long UNLIMITED = Long.MAX_VALUE;
 

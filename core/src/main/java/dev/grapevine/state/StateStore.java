@@ -410,8 +410,10 @@ public final class StateStore {
     /** Replaces a key's entry. */
     void replace(StateKey key, Entry before, Entry merged) {
         Entry after = siblingLimit.apply(key, merged);
-        assert before.context().isCoveredBy(after.context()::covers) : "a key's version vector only grows, except by collection";
-        assert after.siblings().stream().allMatch(sibling -> sibling.isCoveredBy(after.context())) : "an entry's version vector covers its values";
+        assert before.context().isCoveredBy(after.context()::covers)
+                : "a key's version vector only grows, except by collection";
+        assert after.siblings().stream().allMatch(sibling -> sibling.isCoveredBy(after.context()))
+                : "an entry's version vector covers its values";
         siblingLimit.hasRoomAgain(key, after); // a local write carries the drop to the others
         visible.markCurrent(key);
         long rowId = visible.table.reserve(key);

@@ -54,7 +54,8 @@ final class TombstoneCollector {
         if (wasTombstone != null) hasOldestShrunk |= oldest.remove(key);
         if (Boolean.TRUE.equals(wasTombstone)) tombstones--;
         if (isCandidate && entry.isTombstone()) tombstones++;
-        Invariant.check(tombstones >= 0 && tombstones <= candidates.size(), "every tombstone is a candidate for collection");
+        Invariant.check(
+                tombstones >= 0 && tombstones <= candidates.size(), "every tombstone is a candidate for collection");
         VersionVector vector = entry.context();
         if (vector.size() > MAX_ENDED_ORIGINS
                 && vector.filter(store.logs::hasEnded).size() > MAX_ENDED_ORIGINS
@@ -97,7 +98,8 @@ final class TombstoneCollector {
         for (StateKey key : candidates.keySet()) {
             VersionVector vector = store.entryOf(key).context();
             if (!store.hasSeen(vector)) continue;
-            if (Limit.ORIGINS_PER_COLLECTION.crossedIf(required.size() + vector.size() > maxOrigins && required.size() > 0)) break;
+            if (Limit.ORIGINS_PER_COLLECTION.crossedIf(
+                    required.size() + vector.size() > maxOrigins && required.size() > 0)) break;
             for (int i = 0; i < vector.size(); i++)
                 required = required.with(vector.origin(i), store.visibleVersion(vector.origin(i)));
             if (++sampled == maxKeysPerStep) break; // a later round finds further origins

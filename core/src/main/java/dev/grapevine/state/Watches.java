@@ -143,8 +143,8 @@ final class Watches {
     private void split(StateMessage.Watch request, BitSet members, BiConsumer<Address, StateMessage> sender) {
         LiveView view = context.view;
         Member self = context.members.live().get(view.selfIndex());
-        SpanningTree<Integer> tree =
-                new SpanningTree<>(context.members.live()::get, context.limits.get(Limit.TREE_FANOUT), context.sharedOrigin.hash());
+        SpanningTree<Integer> tree = new SpanningTree<>(
+                context.members.live()::get, context.limits.get(Limit.TREE_FANOUT), context.sharedOrigin.hash());
         for (List<Integer> branch : tree.branches(self.zone().hashCode(), view.othersIn(members))) {
             Limit.TREE_FANOUT.crossedIf(branch.size() > 1);
             BitSet bits = new BitSet();

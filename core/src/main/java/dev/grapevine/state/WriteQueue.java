@@ -92,7 +92,9 @@ final class WriteQueue {
         if (queue.isEmpty()) return;
         long allowedBytes = followers.allowedBytes();
         admit(allowedBytes, context.limits.get(Limit.WRITES_PER_INPUT)); // so that probes are answered in between
-        Invariant.check(queue.isEmpty() ? queuedBytes == 0 : queuedBytes >= 0, "the queued bytes are those of the queued writes");
+        Invariant.check(
+                queue.isEmpty() ? queuedBytes == 0 : queuedBytes >= 0,
+                "the queued bytes are those of the queued writes");
         long retryNanos = allowedBytes > 0 ? 1 : context.settings.intervalNanos(); // a pull ends the wait sooner
         if (!queue.isEmpty()) context.schedule(ReplicaContext.Timer.ADMIT, context.nowNanos + retryNanos);
     }
@@ -110,7 +112,9 @@ final class WriteQueue {
     }
 
     private void complete(Queued command) {
-        Invariant.check(command.outcomes().size() == command.updates().size(), "a batch completes with an outcome for each write");
+        Invariant.check(
+                command.outcomes().size() == command.updates().size(),
+                "a batch completes with an outcome for each write");
         if (command.isBatch())
             effects.accept(new Effect.Complete<>(command.id(), new WriteOutcome.All(command.outcomes())));
         else if (command.outcomes().getFirst() instanceof WriteOutcome.Rejected(RejectionReason reason, String message))

@@ -35,7 +35,8 @@ final class WriteSpreader {
 
     /** The writes of one origin. A flood of shared writes does not delay node state. */
     private final class Writer {
-        final ByteBudget trickle = new ByteBudget(context.limits.get(Limit.BROADCAST_BYTES_PER_SECOND), context.settings.intervalNanos());
+        final ByteBudget trickle =
+                new ByteBudget(context.limits.get(Limit.BROADCAST_BYTES_PER_SECOND), context.settings.intervalNanos());
         long spreadVersion; // the last one that was broadcast or offered
         long batchBytes;
         boolean isLeftToGossip; // some writes since the last round were neither broadcast nor streamed
@@ -79,7 +80,8 @@ final class WriteSpreader {
             followers.onWrite(
                     origin, log.maxVersion, 0); // the replica's own updates, such as purges, fill the window too
 
-            boolean isTrickle = !Limit.BROADCAST_BYTES_PER_SECOND.crossedIf(writer.trickle.available(context.nowNanos) <= 0);
+            boolean isTrickle =
+                    !Limit.BROADCAST_BYTES_PER_SECOND.crossedIf(writer.trickle.available(context.nowNanos) <= 0);
             if (isTrickle)
                 writer.trickle.spend(Math.clamp(writer.batchBytes, MIN_BATCH_BYTES, (long) writer.trickle.capacity()));
             writer.batchBytes = 0;

@@ -118,8 +118,7 @@ final class JoinHandler {
         boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
         // A table for each stream would cost the seed O(N²) in a mass join: with TLS every join comes on one, and
         // so do the retries of all who wait for a starved seed.
-        boolean isStarved =
-                context.health.isShortOfCpu() && context.hasLargeTable();
+        boolean isStarved = context.health.isShortOfCpu() && context.hasLargeTable();
         boolean isFallback = from.isStream() && !context.handshakes.usesTls() && !isStarved;
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
@@ -196,7 +195,8 @@ final class JoinHandler {
             Member member = context.table.member(candidate.name());
             if (member != null && member.isLive()) members.add(member);
         }
-        if (kind == Kind.RETURNED ? context.limits.isReached(Limit.RETURN_GROUP, members.size()) : !members.isEmpty()) announcer.announce(kind, members);
+        if (kind == Kind.RETURNED ? context.limits.isReached(Limit.RETURN_GROUP, members.size()) : !members.isEmpty())
+            announcer.announce(kind, members);
     }
 
     private long maxGroupIntervalNanos() {

@@ -47,7 +47,9 @@ final class MemberAnnouncer {
     void announce(Kind kind, List<Member> members) {
         Member self = context.self.member;
 
-        int children = fanout(kind) == TCP_FANOUT && context.limits.isReached(Limit.LARGE_JOIN_BATCH, members.size()) ? 1 : fanout(kind);
+        int children = fanout(kind) == TCP_FANOUT && context.limits.isReached(Limit.LARGE_JOIN_BATCH, members.size())
+                ? 1
+                : fanout(kind);
         forward(new Announcement(kind, members, false), self, Subtree.WHOLE, children);
         if (kind != Kind.RETURNED) return;
         forward(new Announcement(kind, members, true), self, Subtree.WHOLE, children);

@@ -3,7 +3,6 @@ package dev.grapevine.swim;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Limit;
-import dev.grapevine.core.Limits;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Observation;
 import dev.grapevine.membership.ProbeResult;
@@ -487,7 +486,8 @@ final class Prober {
 
     void onPingRequest(Message.PingRequest request, ReturnAddress from) {
         relays.values().removeIf(relay -> relay.endNanos() < context.nowNanos);
-        if (context.limits.isReached(Limit.RELAYED_PROBES, relays.size()) || request.address().equals(context.self.member.address())) return;
+        if (context.limits.isReached(Limit.RELAYED_PROBES, relays.size())
+                || request.address().equals(context.self.member.address())) return;
         int relaySequence = nextSequence();
         Member target = context.table.addresses.memberAt(request.address());
         long timeout = rtt(target)

@@ -217,7 +217,8 @@ final class SuspicionTracker {
         long dueNanos = context.nowNanos + nanos;
         // In a mass failure, timeouts share wakeups. Otherwise their rate would grow with the cluster.
         long stepNanos = Math.max(1, context.settings.probeIntervalNanos() / MASS_FAILURE_WAKEUPS);
-        if (context.limits.isReached(Limit.MASS_FAILURE_SUSPECTS, context.table.suspects())) dueNanos = Math.ceilDiv(dueNanos, stepNanos) * stepNanos;
+        if (context.limits.isReached(Limit.MASS_FAILURE_SUSPECTS, context.table.suspects()))
+            dueNanos = Math.ceilDiv(dueNanos, stepNanos) * stepNanos;
         if (state.row >= 0 && state.suspicion != null) memberUpdates.setTimeout(state, dueNanos);
     }
 

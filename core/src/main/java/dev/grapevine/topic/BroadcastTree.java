@@ -205,7 +205,8 @@ final class BroadcastTree {
     }
 
     private boolean canPrecomputeTree() {
-        return context.topology.isStable() && !context.limits.isExceeded(Limit.PRECOMPUTED_TREE_MEMBERS, context.liveMembers);
+        return context.topology.isStable()
+                && !context.limits.isExceeded(Limit.PRECOMPUTED_TREE_MEMBERS, context.liveMembers);
     }
 
     void forward(PublisherLog log, long number, @Nullable Address except) {

@@ -105,7 +105,8 @@ final class GapRepair {
             context.timers.set(id, dueNanos);
         } else if (entry.attempts == 0 && level < entry.backupLevel) context.setNoLater(id, dueNanos);
         entry.backupLevel = Math.min(entry.backupLevel, level);
-        if (!entry.announcers.contains(from) && !context.limits.isReached(Limit.ANNOUNCERS, entry.announcers.size())) entry.announcers.add(from);
+        if (!entry.announcers.contains(from) && !context.limits.isReached(Limit.ANNOUNCERS, entry.announcers.size()))
+            entry.announcers.add(from);
         return entry;
     }
 
@@ -387,7 +388,9 @@ final class GapRepair {
         progressWhenCompared = progress;
         lastCompareNanos = context.nowNanos;
         int count = 1;
-        while (count < TopicMessage.MAX_HASHES && context.limits.isExceeded(Limit.PUBLISHERS_PER_HASH, Math.ceilDiv(context.logs.size(), count))) count *= 2;
+        while (count < TopicMessage.MAX_HASHES
+                && context.limits.isExceeded(Limit.PUBLISHERS_PER_HASH, Math.ceilDiv(context.logs.size(), count)))
+            count *= 2;
         long sinceNanos = context.evictedBeforeNanos;
         context.send(peer, new TopicMessage.Compare(context.ageMillis(sinceNanos), hashes(count, sinceNanos)));
     }
@@ -464,11 +467,7 @@ final class GapRepair {
                 && !before.peer().equals(from)
                 && context.nowNanos - before.atNanos() < 2 * context.settings.ackTimeoutNanos()) return;
         // For an unknown publisher, request only the newest batches first. They show whether there are more.
-        catchUp(
-                from,
-                remote,
-                log,
-                log == null ? Math.max(0, remote.top() - batchesPerRequest) : log.contiguousUpTo());
+        catchUp(from, remote, log, log == null ? Math.max(0, remote.top() - batchesPerRequest) : log.contiguousUpTo());
     }
 
     /** Requests the first batches that are missing after {@code low}. */

@@ -135,7 +135,8 @@ final class PeerLink {
 
     /** Returns whether a new batch would have to wait. */
     boolean isWindowFull() {
-        return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= context.windowBatches) || bytesInFlight >= WINDOW_BYTES;
+        return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= context.windowBatches)
+                || bytesInFlight >= WINDOW_BYTES;
     }
 
     // ---- batches in flight
@@ -171,7 +172,9 @@ final class PeerLink {
     void release(BatchId id) {
         InFlight batch = inFlight.remove(id);
         if (batch != null) bytesInFlight -= batch.bytes;
-        Invariant.check(inFlight.isEmpty() ? bytesInFlight == 0 : bytesInFlight >= 0, "the bytes in flight are those of the unacked batches");
+        Invariant.check(
+                inFlight.isEmpty() ? bytesInFlight == 0 : bytesInFlight >= 0,
+                "the bytes in flight are those of the unacked batches");
     }
 
     /** Removes batches {@code first..last} from the window. Returns the newest of them. */

@@ -89,7 +89,6 @@ final class PublisherLog {
     private record Span(
             Position start, Position end, @Nullable Runs headers) {}
 
-
     private final TopicContext context;
     final PublisherId publisher;
     final long key;

@@ -74,6 +74,7 @@ final class TopicContext {
     final int batchesPerRequest;
     /** At this many unacked batches, further ones go reliably: unlike UDP, that has congestion control. */
     final int maxUnreliable;
+
     final Topology topology;
     final Timers<Timer> timers = new Timers<>();
     final LinkedHashMap<Long, PublisherLog> logs = new LinkedHashMap<>(); // least recently used first

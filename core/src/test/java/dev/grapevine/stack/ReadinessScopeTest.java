@@ -21,8 +21,7 @@ import org.junit.jupiter.api.Test;
 /** n0 is ready and has a write. Two newcomers join, and n0 may end at any step. */
 class ReadinessScopeTest {
     private static final List<Bounds> BOUNDS = TestRuns.scope(
-            List.of(new Bounds(12, 2, 0), new Bounds(8, 1, 1)),
-            List.of(new Bounds(16, 2, 1), new Bounds(6, 3, 1)));
+            List.of(new Bounds(12, 2, 0), new Bounds(8, 1, 1)), List.of(new Bounds(16, 2, 1), new Bounds(6, 3, 1)));
     private static final int[] CUT_OFF = TestRuns.scope(new int[] {1}, new int[] {1, 2}); // n1 gets the data first
     private static final long SECOND = 1_000_000_000L;
     private static final StateKey KEY = StateKey.shared(Namespaces.lwwMap("map"), "key");
@@ -76,7 +75,8 @@ class ReadinessScopeTest {
             scope.allow("is cut off", node -> net.partition(0, node == 1 ? 1 : 0, node == 2 ? 1 : 0), CUT_OFF);
             scope.runWithFaults(explorer.choose(BOUNDS));
             scope.run(2 * SECOND);
-            if (nodes().filter(node -> isReady[node]).allMatch(node -> net.network().group(node) == 1)
+            if (nodes().filter(node -> isReady[node])
+                            .allMatch(node -> net.network().group(node) == 1)
                     && nodes().anyMatch(node -> isReady[node])) explorer.reach(Situation.ONLY_READY_MEMBER_IS_CUT_OFF);
             net.heal();
             scope.settle();

@@ -22,8 +22,10 @@ class BoundedHistoryTest {
         RetiredOrigins common = with(RetiredOrigins.NONE, 1, 600);
         RetiredOrigins left = with(common, 601, 605).withHorizon(205, 0, Limits.DEFAULT);
         RetiredOrigins right = with(common, 605, 607);
-        for (RetiredOrigins merged :
-                List.of(left.merge(right, Limits.DEFAULT), right.merge(left, Limits.DEFAULT), left.merge(right, Limits.DEFAULT).merge(left, Limits.DEFAULT))) {
+        for (RetiredOrigins merged : List.of(
+                left.merge(right, Limits.DEFAULT),
+                right.merge(left, Limits.DEFAULT),
+                left.merge(right, Limits.DEFAULT).merge(left, Limits.DEFAULT))) {
             assertThat(merged.position()).isEqualTo(new RetiredOrigins.Position(607, 502, 205, 205));
             assertThat(LongStream.of(105, 106, 601, 607).map(merged::lastVersion))
                     .containsExactly(0L, 1L, 1L, 1L);

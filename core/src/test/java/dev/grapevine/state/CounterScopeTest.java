@@ -23,8 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 class CounterScopeTest {
     private static final List<Bounds> BOUNDS = TestRuns.scope(
-            List.of(new Bounds(3, 2, 0), new Bounds(4, 1, 1)),
-            List.of(new Bounds(12, 2, 1), new Bounds(4, 3, 0)));
+            List.of(new Bounds(3, 2, 0), new Bounds(4, 1, 1)), List.of(new Bounds(12, 2, 1), new Bounds(4, 3, 0)));
     private static final String COUNTER = "counter";
     private static final String FOLD_AMONG_FAULTS = "a fold among the faults";
 

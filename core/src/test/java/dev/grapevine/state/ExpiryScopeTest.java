@@ -17,9 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /** n0 writes a key of an LWW map with a time to live, and n1 concurrently writes it without one. */
 class ExpiryScopeTest {
-    private static final List<Bounds> BOUNDS = TestRuns.scope(
-            List.of(new Bounds(2, 2, 1)),
-            List.of(new Bounds(6, 3, 1)));
+    private static final List<Bounds> BOUNDS =
+            TestRuns.scope(List.of(new Bounds(2, 2, 1)), List.of(new Bounds(6, 3, 1)));
     private static final StateKey KEY = StateKey.shared(Namespaces.lwwMap("map"), "key");
     private static final long TIME_TO_LIVE_MILLIS = 2_000;
     private static final long MILLISECOND = 1_000_000;

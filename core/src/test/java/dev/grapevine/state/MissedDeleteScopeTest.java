@@ -21,9 +21,8 @@ import org.junit.jupiter.api.Test;
  * n0 returns with a key of an LWW map that the others have deleted and collected, and so runs a full reconciliation.
  */
 class MissedDeleteScopeTest {
-    private static final List<Bounds> BOUNDS = TestRuns.scope(
-            List.of(new Bounds(2, 3, 1)),
-            List.of(new Bounds(8, 3, 1)));
+    private static final List<Bounds> BOUNDS =
+            TestRuns.scope(List.of(new Bounds(2, 3, 1)), List.of(new Bounds(8, 3, 1)));
 
     /** A change whose push is lost. One that arrives at once leaves nothing for the reconciliation to get wrong. */
     private enum Unheard {

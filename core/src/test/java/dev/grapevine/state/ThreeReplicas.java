@@ -55,7 +55,8 @@ final class ThreeReplicas {
      */
     ThreeReplicas restartedCopy() {
         long generation = 0;
-        for (int node : ALL) generation = Math.max(generation, net.context(node).self().generation());
+        for (int node : ALL)
+            generation = Math.max(generation, net.context(node).self().generation());
         return new ThreeReplicas(limits, disks.stream().map(Disk::copy).toList(), generation + 1, net.nowNanos());
     }
 

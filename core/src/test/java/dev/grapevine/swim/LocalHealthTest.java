@@ -10,7 +10,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class LocalHealthTest {
     private static LocalHealth health() {
-        return new MembershipContext(MembershipSettings.of(Profile.LAN), Limits.DEFAULT, Members.member(0), Members.random(1)).health;
+        return new MembershipContext(
+                        MembershipSettings.of(Profile.LAN), Limits.DEFAULT, Members.member(0), Members.random(1))
+                .health;
     }
 
     @Test

@@ -96,7 +96,8 @@ class QuarantineTest {
 
     @Test
     void withoutDirectAcksAQuarantineLastsTenHoldDowns() {
-        MembershipContext context = new MembershipContext(DrivenNode.LAN, Limits.DEFAULT, Members.member(0), Members.random(1));
+        MembershipContext context =
+                new MembershipContext(DrivenNode.LAN, Limits.DEFAULT, Members.member(0), Members.random(1));
         context.table.add(Members.member(1), Members.NO_PROVENANCE);
         while (!context.flapDamper.suppressesRefutation(0, Status.FAILED)) context.nowNanos += 10 * INTERVAL;
 

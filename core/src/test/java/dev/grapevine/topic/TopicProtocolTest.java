@@ -420,7 +420,8 @@ class TopicProtocolTest {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 2; i <= 600; i++) effects.addAll(receive(B, payload(i, 0), i));
         assertThat(payloads(effects, false)).hasSize(node.context.maxUnreliable);
-        assertThat(payloads(effects, true)).hasSize(Limit.BATCHES_IN_FLIGHT.defaultValue() - node.context.maxUnreliable);
+        assertThat(payloads(effects, true))
+                .hasSize(Limit.BATCHES_IN_FLIGHT.defaultValue() - node.context.maxUnreliable);
         assertThat(sequences(effects)).hasSize(599);
         assertThat(payloads(receive(C, ack(KEY, 3), 600), true)).containsExactly(514L, 515L);
     }

@@ -17,9 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /** n0 publishes three messages and may crash. n1 subscribes, and n2 does so from the start or joins at any step. */
 class TopicScopeTest {
-    private static final List<Bounds> BOUNDS = TestRuns.scope(
-            List.of(new Bounds(4, 2, 1)),
-            List.of(new Bounds(10, 2, 1), new Bounds(5, 3, 2)));
+    private static final List<Bounds> BOUNDS =
+            TestRuns.scope(List.of(new Bounds(4, 2, 1)), List.of(new Bounds(10, 2, 1), new Bounds(5, 3, 2)));
     private static final long MILLISECOND = 1_000_000;
     private static final int MESSAGES = 3;
     private static final int RETENTION_MILLIS = 10_000; // a gap that nobody can fill is reported when it expires

@@ -160,8 +160,10 @@ final class NodeLauncher {
             NodeSettings settings = settings(binding, lookup, store);
             NodeMachine machine = new NodeMachine(settings, random(randomSeed), interner(binding));
             EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
-            ListenerRegistry listeners =
-                    new ListenerRegistry(config.name, settings.protocols().bufferBytes(), settings.protocols().limits());
+            ListenerRegistry listeners = new ListenerRegistry(
+                    config.name,
+                    settings.protocols().bufferBytes(),
+                    settings.protocols().limits());
             MachineHealth health = new MachineHealth(machine, () -> lookup == null ? null : lookup.unresolvedName());
             EventRouter router =
                     new EventRouter(machine, listeners, health, store == null ? null : store::onEvent, logger);

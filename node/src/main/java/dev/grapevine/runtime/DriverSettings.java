@@ -1,7 +1,6 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.RejectedException;
-import dev.grapevine.core.Limits;
 import dev.grapevine.core.RejectionReason;
 import java.time.Duration;
 import java.util.concurrent.Executor;

@@ -310,8 +310,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @param atRisk what a crash would lose
      */
     public List<Reason> reasons(Path directory, String atRisk) {
-        Object problem =
-                writingSinceNanos < nowNanos() - STALL.toNanos() ? "the disk does not respond" : failure;
+        Object problem = writingSinceNanos < nowNanos() - STALL.toNanos() ? "the disk does not respond" : failure;
         if (problem == null) return List.of();
         String message = "cannot write to " + directory + " (" + problem + "), so a crash would lose " + atRisk
                 + ": free space or repair the volume";

@@ -244,7 +244,8 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private VirtualAuthority authority() {
         if (authority == null)
-            authority = new VirtualAuthority(simulation, "cluster-" + hosts.getFirst().host().index());
+            authority = new VirtualAuthority(
+                    simulation, "cluster-" + hosts.getFirst().host().index());
         return authority;
     }
 

@@ -100,7 +100,8 @@ final class VirtualAuthority {
 
     /** Returns whether one CA has issued both. Each subject ends with the organization of its CA. */
     static boolean haveSameIssuer(PeerIdentity first, PeerIdentity second) {
-        return second.subject().endsWith(first.subject().substring(first.subject().indexOf(',')));
+        return second.subject()
+                .endsWith(first.subject().substring(first.subject().indexOf(',')));
     }
 
     private X509Certificate certificate(String holder, Duration validity) {

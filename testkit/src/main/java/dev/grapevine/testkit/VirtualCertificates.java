@@ -32,13 +32,12 @@ record VirtualCertificates(StreamTls tls, LongSupplier epochMillis) implements S
 
     @Override
     public Event report(Address remote, Failure failure, boolean isDialed) {
-        SSLException error =
-                switch (failure) {
-                    case EXPIRED -> new SSLException(new CertificateExpiredException());
-                    case UNTRUSTED -> new SSLException("PKIX path building failed");
-                    case NOT_TLS -> new SSLException("Unrecognized SSL message");
-                    case REFUSED_BY_PEER -> new SSLException("Received fatal alert: certificate_unknown");
-                };
+        SSLException error = switch (failure) {
+            case EXPIRED -> new SSLException(new CertificateExpiredException());
+            case UNTRUSTED -> new SSLException("PKIX path building failed");
+            case NOT_TLS -> new SSLException("Unrecognized SSL message");
+            case REFUSED_BY_PEER -> new SSLException("Received fatal alert: certificate_unknown");
+        };
         return new RuntimeEvent.TlsFailed(
                 remote, tls.describe(isDialed ? remote.toString() : remote.host(), error), isDialed);
     }

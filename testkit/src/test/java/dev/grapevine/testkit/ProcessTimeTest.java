@@ -171,7 +171,8 @@ class ProcessTimeTest {
             }
         };
         cluster.settings(index -> Grapevine.builder("node-" + index).arbiter(arbiter));
-        for (Grapevine node : cluster.nodes()) node.ring("jobs", RingOptions.exclusive(2).withArbiterRequired());
+        for (Grapevine node : cluster.nodes())
+            node.ring("jobs", RingOptions.exclusive(2).withArbiterRequired());
         cluster.runFor(ofSeconds(45));
         assertThat(calls).isNotEmpty().containsOnly(ofSeconds(10));
     }

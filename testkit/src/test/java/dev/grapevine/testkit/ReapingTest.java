@@ -57,15 +57,20 @@ class ReapingTest {
     @EnumSource(TransportMode.class)
     void twoSidesThatHaveReapedEachOtherMerge(TransportMode mode) {
         try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
-            cluster.settings(index -> Grapevine.builder("node-" + index).transport(mode).reapFailedAfter(Duration.ofMinutes(1)));
+            cluster.settings(
+                    index -> Grapevine.builder("node-" + index).transport(mode).reapFailedAfter(Duration.ofMinutes(1)));
             cluster.awaitJoined();
             Fault partition = cluster.partitionInHalves();
             cluster.runFor(Duration.ofMinutes(12));
-            assertThat(cluster.nodes()).allSatisfy(node -> assertThat(node.members()).hasSize(2));
+            assertThat(cluster.nodes())
+                    .allSatisfy(node -> assertThat(node.members()).hasSize(2));
 
             partition.heal();
 
-            cluster.eventually("all know each other", Duration.ofMinutes(2), () -> cluster.nodes().stream().allMatch(node -> node.liveMembers() == 4));
+            cluster.eventually(
+                    "all know each other",
+                    Duration.ofMinutes(2),
+                    () -> cluster.nodes().stream().allMatch(node -> node.liveMembers() == 4));
         }
     }
 }

@@ -18,11 +18,16 @@ final class CacheWorkload implements Workload {
     /** Eventually no cache has an entry that is older than its row. */
     static final Invariant FRESH = new Invariant("caches-are-fresh", (history, checks) -> {
         Map<Integer, Instance> writers = new HashMap<>();
-        for (Event<Updated> update : history.events(Updated.class)) writers.put(update.fact().article, update.instance());
+        for (Event<Updated> update : history.events(Updated.class))
+            writers.put(update.fact().article, update.instance());
         if (!history.isHealthy(history.now() - History.EVENTUALLY, history.now())) return;
         for (Event<Read> read : history.events(Read.class))
-            checks.require(read.fact().cached == read.fact().price, read.at(), "article=" + read.fact().article,
-                    () -> read.instance() + " has a stale entry, although " + writers.get(read.fact().article) + " has evicted it");
+            checks.require(
+                    read.fact().cached == read.fact().price,
+                    read.at(),
+                    "article=" + read.fact().article,
+                    () -> read.instance() + " has a stale entry, although " + writers.get(read.fact().article)
+                            + " has evicted it");
     });
 
     private static final int ARTICLES = 16;
@@ -37,7 +42,12 @@ final class CacheWorkload implements Workload {
     @Override
     public void start(Instance instance) {
         caches.keySet().removeIf(earlier -> !earlier.isRunning());
-        caches.put(instance, ClusterCache.of(instance.node(), "prices", Caffeine.newBuilder().executor(Runnable::run).<Integer, Integer>build()));
+        caches.put(
+                instance,
+                ClusterCache.of(
+                        instance.node(),
+                        "prices",
+                        Caffeine.newBuilder().executor(Runnable::run).<Integer, Integer>build()));
     }
 
     @Override
@@ -52,7 +62,8 @@ final class CacheWorkload implements Workload {
 
     @Override
     public void finish(Instance instance) {
-        for (int article = 0; article < ARTICLES; article++) instance.record(new Read(article, read(instance, article), prices[article]));
+        for (int article = 0; article < ARTICLES; article++)
+            instance.record(new Read(article, read(instance, article), prices[article]));
     }
 
     private int read(Instance instance, int article) {

@@ -43,22 +43,39 @@ public final class CheckCommand extends ReportingCommand {
     @Option(names = "--seed", paramLabel = "N", description = "The first seed (default: ${DEFAULT-VALUE}).")
     private long firstSeed = 1;
 
-    @Option(names = "--seeds", paramLabel = "N", description = "Number of histories (default: 100, or all that fit into --duration).")
+    @Option(
+            names = "--seeds",
+            paramLabel = "N",
+            description = "Number of histories (default: 100, or all that fit into --duration).")
     private @Nullable Long seeds;
 
     @Option(names = "--duration", paramLabel = "DURATION", description = "Stop searching after so much real time.")
     private @Nullable Duration duration;
 
-    @Option(names = "--nodes", paramLabel = "N", description = "Initial number of nodes, 1 to 30 (default: by the seed).")
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "Initial number of nodes, 1 to 30 (default: by the seed).")
     private @Nullable Integer nodes;
 
-    @Option(names = "--faults", paramLabel = "N", description = "Faults in each history (default: 1 to 12, by the seed).")
+    @Option(
+            names = "--faults",
+            paramLabel = "N",
+            description = "Faults in each history (default: 1 to 12, by the seed).")
     private @Nullable Integer faults;
 
-    @Option(names = "--only", paramLabel = "PART", split = ",", description = "Use exactly these workloads, options or faults; see --parts.")
+    @Option(
+            names = "--only",
+            paramLabel = "PART",
+            split = ",",
+            description = "Use exactly these workloads, options or faults; see --parts.")
     private List<String> only = new ArrayList<>();
 
-    @Option(names = "--without", paramLabel = "PART", split = ",", description = "Never use these workloads, options or faults.")
+    @Option(
+            names = "--without",
+            paramLabel = "PART",
+            split = ",",
+            description = "Never use these workloads, options or faults.")
     private List<String> without = new ArrayList<>();
 
     @Option(names = "--parts", description = "Print the names of all workloads, options and faults.")
@@ -94,7 +111,8 @@ public final class CheckCommand extends ReportingCommand {
             checker.parts().forEach((sort, names) -> page.text(sort + ": " + String.join(", ", names)));
             return output.show(checker.parts(), page, true);
         }
-        if (listsEvents && plan == null) throw output.usageError("--list needs --replay, since a search has too many events");
+        if (listsEvents && plan == null)
+            throw output.usageError("--list needs --replay, since a search has too many events");
         Level before = NODES.getLevel();
         NODES.setLevel(Level.OFF); // the warnings of thousands of simulated nodes
         try (InterruptHandler interrupts = new InterruptHandler()) {
@@ -102,7 +120,8 @@ public final class CheckCommand extends ReportingCommand {
             String replayed = plan;
             Report report = replayed == null ? search(checker) : replay(checker, replayed);
             boolean isFinished = !interrupts.cancelled().get();
-            Page page = replayed == null ? CheckPage.ofSearch(report, isFinished) : CheckPage.ofReplay(report, isFinished);
+            Page page =
+                    replayed == null ? CheckPage.ofSearch(report, isFinished) : CheckPage.ofReplay(report, isFinished);
             return output.show(new Result(report.passed(), isFinished, report), page, report.passed() && isFinished);
         } finally {
             NODES.setLevel(before);
@@ -111,7 +130,8 @@ public final class CheckCommand extends ReportingCommand {
 
     private Report replay(Checker checker, String text) {
         checker.invariant(CacheWorkload.FRESH);
-        return output.validated(() -> listsEvents ? checker.replay(text, line -> output.printLine(line.toString())) : checker.replay(text));
+        return output.validated(() ->
+                listsEvents ? checker.replay(text, line -> output.printLine(line.toString())) : checker.replay(text));
     }
 
     private Report search(Checker checker) {
@@ -128,7 +148,10 @@ public final class CheckCommand extends ReportingCommand {
             return checker.listener(new Checker.Listener() {
                         @Override
                         public void onHistory(long histories) {
-                            progress.stepTo(limit == null ? histories : Math.min(total, (System.nanoTime() - startNanos) / 1_000_000_000));
+                            progress.stepTo(
+                                    limit == null
+                                            ? histories
+                                            : Math.min(total, (System.nanoTime() - startNanos) / 1_000_000_000));
                             if (limit != null) progress.note(histories + " histories");
                         }
 
@@ -143,7 +166,10 @@ public final class CheckCommand extends ReportingCommand {
     }
 
     private Checker configure(Checker checker) {
-        checker.firstSeed(firstSeed).threads(threads).only(only.toArray(String[]::new)).without(without.toArray(String[]::new));
+        checker.firstSeed(firstSeed)
+                .threads(threads)
+                .only(only.toArray(String[]::new))
+                .without(without.toArray(String[]::new));
         if (only.contains(CacheWorkload.NAME) || only.contains("pod-life")) checker.invariant(CacheWorkload.FRESH);
         else checker.without(CacheWorkload.NAME);
         if (seeds != null) checker.histories(seeds);

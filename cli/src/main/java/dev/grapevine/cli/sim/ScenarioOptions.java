@@ -36,7 +36,8 @@ public final class ScenarioOptions {
 
     void check(Output output) {
         if (scenario.equals("pod-life"))
-            throw output.usageError("pod-life is a set of faults, and no scenario: run grapevine sim check --only pod-life");
+            throw output.usageError(
+                    "pod-life is a set of faults, and no scenario: run grapevine sim check --only pod-life");
     }
 
     Map<String, String> settings() {

@@ -30,7 +30,8 @@ final class BucketOwner {
         if (group.barrier.ensureComplete()
                 || group.hasRetained(Charge.slotOf(take.charge().key())))
             group.send(from, new GroupMessage.Taken(take.id(), buckets.take(take.charge(), group.nowNanos)));
-        else if (group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS && !group.limits.isReached(Limit.DEFERRED_CHARGES, deferred.size()))
+        else if (group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS
+                && !group.limits.isReached(Limit.DEFERRED_CHARGES, deferred.size()))
             deferred.add(new Deferred(from, take));
         else group.send(from, new GroupMessage.Taken(take.id(), ChargeResult.UNDECIDED));
     }

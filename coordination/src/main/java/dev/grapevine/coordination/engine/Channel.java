@@ -84,7 +84,9 @@ final class Channel {
         for (; acked < frame.received(); acked++) unacked.remove();
         int known = (int) Math.min(received - frame.first(), frame.messages().size());
         received += frame.messages().size() - known;
-        Invariant.check(received >= frame.first() + frame.messages().size(), "a channel delivers messages once and without gaps");
+        Invariant.check(
+                received >= frame.first() + frame.messages().size(),
+                "a channel delivers messages once and without gaps");
         return frame.messages().subList(known, frame.messages().size());
     }
 

@@ -53,7 +53,8 @@ final class Group {
 
     /** Notes that what has been sent in this epoch is all that this node has for the owners. */
     void startHandOver() {
-        assert channels.values().stream().allMatch(channel -> channel.acked() == 0) : "a hand-over is counted from the first message of its epoch";
+        assert channels.values().stream().allMatch(channel -> channel.acked() == 0)
+                : "a hand-over is counted from the first message of its epoch";
         handOver.clear();
         for (Channel channel : channels.values())
             if (channel.unacked.stream().anyMatch(Group::isState)) handOver.put(channel, (long) channel.unacked.size());

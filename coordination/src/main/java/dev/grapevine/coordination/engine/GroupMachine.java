@@ -126,7 +126,9 @@ public final class GroupMachine {
     }
 
     private void deliver(Channel channel, Frame frame) {
-        Invariant.check(frame.epoch() == group.view.epoch(), "a message is delivered in the epoch in which it was sent, or never");
+        Invariant.check(
+                frame.epoch() == group.view.epoch(),
+                "a message is delivered in the epoch in which it was sent, or never");
         // A peer that keeps asking and never acks would fill the memory with responses.
         if (channel.unacked.size() > 4 * Group.MAX_REQUESTS)
             frame = new Frame(frame.epoch(), frame.first(), frame.received(), List.of());
@@ -164,7 +166,8 @@ public final class GroupMachine {
     }
 
     private void onBarrier() {
-        Invariant.check(group.barrier.isComplete(), "an owner decides about new keys only when all members have handed over");
+        Invariant.check(
+                group.barrier.isComplete(), "an owner decides about new keys only when all members have handed over");
         lockTable.onSynced();
         bucketOwner.onSynced();
     }

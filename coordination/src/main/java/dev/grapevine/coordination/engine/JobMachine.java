@@ -84,7 +84,9 @@ public final class JobMachine {
             group.after(waitNanos, wake);
             return;
         }
-        Invariant.check(lock == null || lock.state == Acquisition.State.RELEASED, "a job asks for its lock only after it has released it");
+        Invariant.check(
+                lock == null || lock.state == Acquisition.State.RELEASED,
+                "a job asks for its lock only after it has released it");
         phase = Phase.LOCKING;
         lock = locks.request(Keys.JOB_LOCK + name, Acquisition.Mode.WAIT, Long.MAX_VALUE, new Acquisition.Listener() {
             @Override
@@ -117,7 +119,9 @@ public final class JobMachine {
     }
 
     private void read() {
-        Invariant.check(phase == Phase.LOCKING && lock().state == Acquisition.State.HELD, "a job's record is read under its lock");
+        Invariant.check(
+                phase == Phase.LOCKING && lock().state == Acquisition.State.HELD,
+                "a job's record is read under its lock");
         if (millisUntilWork() > 0) {
             release();
             return;
@@ -215,7 +219,9 @@ public final class JobMachine {
         long idleMillis = record.next() == JobRecord.NEVER
                 ? 0
                 : Math.min(record.next() - record.cursor(), Register.FOREVER_NANOS / NANOS_PER_MILLI);
-        Invariant.check(lock().state != Acquisition.State.WAITING, "a job's record is written only by a member that was granted its lock");
+        Invariant.check(
+                lock().state != Acquisition.State.WAITING,
+                "a job's record is written only by a member that was granted its lock");
         version = version.next(
                 lock(), group.self, Register.encode(record), idleMillis * NANOS_PER_MILLI + JobTable.RETENTION_NANOS);
         if (lock().state == Acquisition.State.LOST) CoverageProbe.JOB_RECORDED_AFTER_LOSS.hit();

@@ -64,7 +64,8 @@ final class LockTable {
         this.group = group;
         this.registers = registers;
         maxGrants = group.limits.get(Limit.LOCK_TOKENS_PER_EPOCH);
-        Invariant.check(maxGrants <= GroupView.EPOCH_STEP << EPOCH_SHIFT, "the tokens of an epoch lie below those of the next");
+        Invariant.check(
+                maxGrants <= GroupView.EPOCH_STEP << EPOCH_SHIFT, "the tokens of an epoch lie below those of the next");
     }
 
     void onEpoch() {
@@ -150,13 +151,17 @@ final class LockTable {
     }
 
     void onSynced() {
-        Invariant.check(group.barrier.isComplete(), "an unconfirmed hold ends only when all members have reported theirs");
+        Invariant.check(
+                group.barrier.isComplete(), "an unconfirmed hold ends only when all members have reported theirs");
         for (Lock lock : List.copyOf(locks.values())) if (lock.removeHolds(hold -> !hold.isConfirmed)) advance(lock);
         Map<Ticket, GroupMessage.Acquire> requests = new LinkedHashMap<>(deferred);
         deferred.clear();
         requests.forEach((ticket, request) -> onAcquire(ticket.member, request));
-        Invariant.check(deferred.isEmpty() || grants == maxGrants, "after the barrier, a request waits only for the next epoch");
-        assert locks.values().stream().flatMap(lock -> lock.holds.stream()).allMatch(Hold::isConfirmed) : "after the barrier, every hold is confirmed";
+        Invariant.check(
+                deferred.isEmpty() || grants == maxGrants,
+                "after the barrier, a request waits only for the next epoch");
+        assert locks.values().stream().flatMap(lock -> lock.holds.stream()).allMatch(Hold::isConfirmed)
+                : "after the barrier, every hold is confirmed";
     }
 
     void onRelease(String from, GroupMessage.Release release) {

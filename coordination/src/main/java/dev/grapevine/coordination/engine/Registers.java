@@ -112,7 +112,8 @@ public final class Registers {
                 || group.channels.keySet().stream().anyMatch(group::hasBacklog))
             onFailure.accept(Failure.rejected(
                     RejectionReason.OVERLOADED,
-                    "the group has " + group.limits.get(Limit.RESERVATIONS) + " reservations, or a member does not respond"));
+                    "the group has " + group.limits.get(Limit.RESERVATIONS)
+                            + " reservations, or a member does not respond"));
         else
             write(
                     before.next(lock, group.self, new byte[0], Math.max(nanos, before.timeToLiveNanos())),

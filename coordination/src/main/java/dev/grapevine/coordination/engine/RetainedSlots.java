@@ -28,7 +28,9 @@ final class RetainedSlots {
             tables.add(before.owners());
         }
         // The limit bounds the memory of an idle owner, which completes no barriers. Beyond it, all keys wait for one.
-        if (next.session() == 0 || next.session() != before.session() || limits.isReached(Limit.RETAINED_OWNER_TABLES, tables.size())) tables.clear();
+        if (next.session() == 0
+                || next.session() != before.session()
+                || limits.isReached(Limit.RETAINED_OWNER_TABLES, tables.size())) tables.clear();
         if (!tables.isEmpty()
                 && !tables.getLast().participants().equals(next.owners().participants())) tables.add(next.owners());
         Invariant.check(next.session() != 0 || tables.isEmpty(), "an owner without a lease retains no slots");

@@ -56,7 +56,8 @@ class GroupMachineTest {
     }
 
     private static GroupMachine machine() {
-        GroupMachine machine = new GroupMachine("a", 1 << 20, Limits.DEFAULT, 0, new Surroundings(), new Surroundings());
+        GroupMachine machine =
+                new GroupMachine("a", 1 << 20, Limits.DEFAULT, 0, new Surroundings(), new Surroundings());
         machine.begin(VIEW, 0, 0);
         return machine;
     }

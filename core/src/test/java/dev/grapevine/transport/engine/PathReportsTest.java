@@ -71,8 +71,8 @@ class PathReportsTest {
         assertThat(a.transport.usesTcp(b.address())).isTrue();
 
         // The record of a failed member changes without an event.
-        Member swapped = b.self.withAddress(new Address(0xFD00L << 48, 2, 7000, true), 1)
-                .withAlternateAddress(b.address());
+        Member swapped =
+                b.self.withAddress(new Address(0xFD00L << 48, 2, 7000, true), 1).withAlternateAddress(b.address());
         Member returned = swapped.withStatus(Status.ALIVE, 2);
         for (Address address : returned.addresses()) net.members.put(address, returned);
         a.act(t -> t.onMemberChanged(swapped, returned));

@@ -83,7 +83,8 @@ public final class ListenerRegistry implements NodeHealth.Check {
      * @param filter runs on the event loop, so it must not call application code
      */
     public Subscription add(String description, Predicate<Event> filter, Consumer<? super Event> listener) {
-        return add(new Subscriber(description, filter, new ListenerQueue(listener, null, maxQueueBytes, limits), event -> {}));
+        return add(new Subscriber(
+                description, filter, new ListenerQueue(listener, null, maxQueueBytes, limits), event -> {}));
     }
 
     /** Adds a listener for events of one type; {@code onLost} gets the number of dropped ones, in their place. */
@@ -111,7 +112,8 @@ public final class ListenerRegistry implements NodeHealth.Check {
         Predicate<Event> isLoss = event -> !(event instanceof TopicEvent.Delivered) && concerns(event, topic);
         return add(
                 topic,
-                new Subscriber("losses", isLoss, new ListenerQueue(listener, coalescing, maxQueueBytes, limits), event -> {}));
+                new Subscriber(
+                        "losses", isLoss, new ListenerQueue(listener, coalescing, maxQueueBytes, limits), event -> {}));
     }
 
     private Subscription add(String topic, Subscriber subscriber) {

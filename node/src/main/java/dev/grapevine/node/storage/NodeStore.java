@@ -67,7 +67,8 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     private volatile WriteAheadLog log;
     private volatile @Nullable Suspended suspended; // written on the event loop
     private @Nullable StateReplica state;
-    private @Nullable Map<StoreKey, byte[]> appended; // only in a simulation with real files: the replicated state as the log has it
+    private @Nullable Map<StoreKey, byte[]>
+            appended; // only in a simulation with real files: the replicated state as the log has it
 
     /**
      * Opens the store and recovers its contents.

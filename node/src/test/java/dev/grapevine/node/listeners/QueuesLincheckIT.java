@@ -59,7 +59,8 @@ class QueuesLincheckIT {
             var queue = share(new ListenerQueue(
                     event -> delivered.add(((Numbered) event).number()),
                     Coalescing.newest(Numbered.class, event -> "key"),
-                    1, Limits.DEFAULT));
+                    1,
+                    Limits.DEFAULT));
             queue.open(threads);
             for (int i = 0; i < 4; i++) queue.offer(new Numbered(i));
             threads.join();

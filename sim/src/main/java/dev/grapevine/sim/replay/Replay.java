@@ -116,7 +116,8 @@ public final class Replay {
         compare(current, thrown);
         if (thrown != null) effects.clear();
         if (state == State.RUNNING && thrown instanceof AssertionError violation)
-            stop("input " + inputs + " violates an invariant, as it did when it was recorded: " + violation.getMessage());
+            stop("input " + inputs + " violates an invariant, as it did when it was recorded: "
+                    + violation.getMessage());
         inputs++;
         if (state == State.RUNNING) advance();
         return current.input();

@@ -161,8 +161,8 @@ public final class SimulatedTls implements Machine {
         while (all.hasRemaining() && handshakes.containsKey(handshake.stream)) {
             byte type = all.get(all.position());
             if (type == HANDSHAKE) {
-                if (all.remaining() < HEADER_BYTES
-                        || all.remaining() < HEADER_BYTES + all.getChar(all.position() + 1)) return;
+                if (all.remaining() < HEADER_BYTES || all.remaining() < HEADER_BYTES + all.getChar(all.position() + 1))
+                    return;
                 all.get();
                 byte[] text = new byte[all.getChar()];
                 all.get(text);

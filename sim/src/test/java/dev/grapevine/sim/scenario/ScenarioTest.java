@@ -80,7 +80,9 @@ class ScenarioTest {
         assertThat(run.finish().metrics()).containsEntry("stateKeys", 10).containsEntry("stateTombstones", 0);
 
         assertThat(run.run().violations()).isEmpty();
-        assertThat(run.simulation().hosts()).filteredOn(host -> host.boots() == 2).hasSize(2);
+        assertThat(run.simulation().hosts())
+                .filteredOn(host -> host.boots() == 2)
+                .hasSize(2);
         assertThat(run.simulation().hosts())
                 .allMatch(host -> ((NodeMachine) host.machine()).state().store().size() == 10);
     }
@@ -305,7 +307,8 @@ class ScenarioTest {
     @Tag("slow")
     void theSameSeedHasTheSameHash() {
         Map<String, String> small = Map.of("nodes", "8");
-        long first = new ScenarioRun(Scenario.read("state-churn", 5, small)).run().hash();
+        long first =
+                new ScenarioRun(Scenario.read("state-churn", 5, small)).run().hash();
         assertThat(new ScenarioRun(Scenario.read("state-churn", 5, small)).run().hash())
                 .isEqualTo(first);
     }

@@ -24,7 +24,8 @@ final class CacheLoad {
         this.tasks = tasks;
         this.ownHost = ownHost;
         this.database = database;
-        cache = ClusterCache.of(tasks.instance.node(), "rows", Caffeine.newBuilder().<String, Long>build());
+        cache = ClusterCache.of(
+                tasks.instance.node(), "rows", Caffeine.newBuilder().<String, Long>build());
     }
 
     void start() {

@@ -83,7 +83,9 @@ final class Journal {
     static List<Entry> merge(Path directory) throws IOException {
         List<Entry> entries = new ArrayList<>();
         try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.filter(any -> any.toString().endsWith(SUFFIX)).sorted().toList())
+            for (Path file : files.filter(any -> any.toString().endsWith(SUFFIX))
+                    .sorted()
+                    .toList())
                 try (Stream<String> lines = Files.lines(file)) {
                     lines.forEach(line -> entries.add(JSON.readValue(line, Entry.class)));
                 }

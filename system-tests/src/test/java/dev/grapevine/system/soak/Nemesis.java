@@ -169,7 +169,8 @@ final class Nemesis {
         action.run();
         double seconds = journal.now() - start;
         List<Integer> hosts = targets.stream().map(cluster::host).toList();
-        journal.write(new Journal.Entry(start, Journal.CLUSTER, new Journal.Fault(cause, hosts, cause.name(), seconds)));
+        journal.write(
+                new Journal.Entry(start, Journal.CLUSTER, new Journal.Fault(cause, hosts, cause.name(), seconds)));
         log.print("%s of %s took %.0f s".formatted(cause, targets, seconds));
     }
 

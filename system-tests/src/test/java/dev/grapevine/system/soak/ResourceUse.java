@@ -58,7 +58,9 @@ final class ResourceUse {
         Map<Long, DoubleSummaryStatistics> byMinute = new TreeMap<>();
         for (Event<Journal.Sent> report : history.events(Journal.Sent.class)) {
             Event<Journal.Sent> previous = lastReport.put(report.instance(), report);
-            if (previous != null && report.at() <= until && SoakInvariants.isSteady(history, previous.at(), report.at()))
+            if (previous != null
+                    && report.at() <= until
+                    && SoakInvariants.isSteady(history, previous.at(), report.at()))
                 byMinute.computeIfAbsent((long) report.at() / 60, minute -> new DoubleSummaryStatistics())
                         .accept((report.fact().bytes() - previous.fact().bytes()) / (report.at() - previous.at()));
         }

@@ -179,7 +179,9 @@ final class SoakCluster implements AutoCloseable {
 
             if (canSkewClocks() && members().contains(name)) {
                 environment.put("LD_PRELOAD", libfaketime.orElseThrow().toString());
-                environment.put("FAKETIME_TIMESTAMP_FILE", writeClock(name, Duration.ZERO).toString());
+                environment.put(
+                        "FAKETIME_TIMESTAMP_FILE",
+                        writeClock(name, Duration.ZERO).toString());
                 environment.put("FAKETIME_CACHE_DURATION", "1");
                 environment.put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
                 environment.put("FAKETIME_FORCE_MONOTONIC_FIX", "0"); // the fix makes timed waits spin
@@ -229,7 +231,8 @@ final class SoakCluster implements AutoCloseable {
                     "--http=" + address(name) + ":8500",
                     "--dns=" + address(name) + ":8600");
         // The workloads come from this build, so that all journals have the same facts.
-        String classPath = location(SoakMember.class) + ":" + location(Guarantees.class) + ":" + distribution.resolve("lib/*");
+        String classPath =
+                location(SoakMember.class) + ":" + location(Guarantees.class) + ":" + distribution.resolve("lib/*");
         return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",
@@ -253,7 +256,8 @@ final class SoakCluster implements AutoCloseable {
     }
 
     private static Path location(Class<?> type) {
-        return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
+        return Path.of(URI.create(
+                type.getProtectionDomain().getCodeSource().getLocation().toString()));
     }
 
     void suspend(String name) throws IOException, InterruptedException {

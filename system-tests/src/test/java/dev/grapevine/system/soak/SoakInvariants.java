@@ -92,8 +92,7 @@ final class SoakInvariants {
                 case FAILED -> history.had(at - SoakRun.RECOVERY, at);
                 case UNHEALTHY -> history.had(at - SoakRun.RECOVERY - SoakRun.ALARM, at);
                 case MEMBER_FAILED ->
-                    history.disturbances(at - DETECTION, at).stream()
-                            .anyMatch(fault -> !isGraceful(history, fault));
+                    history.disturbances(at - DETECTION, at).stream().anyMatch(fault -> !isGraceful(history, fault));
             };
             checks.require(isExplained, complaint, () -> complaint.instance() + " has " + complaint.fact());
         }
@@ -109,7 +108,9 @@ final class SoakInvariants {
         for (Call<Call.Timed> call : history.calls(Call.Timed.class))
             if (isSteady(history, call.invokedAt(), call.endedAt()))
                 checks.require(
-                        call.failure().filter(failure -> failure.is(RpcException.class)).isEmpty(),
+                        call.failure()
+                                .filter(failure -> failure.is(RpcException.class))
+                                .isEmpty(),
                         call.invokedAt(),
                         call.operation().toString(),
                         call::toString);

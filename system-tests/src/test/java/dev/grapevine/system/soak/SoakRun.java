@@ -85,8 +85,10 @@ public final class SoakRun {
         log.print("disturbances: "
                 + history.disturbances().stream()
                         .collect(Collectors.groupingBy(Disturbance::toString, TreeMap::new, Collectors.counting())));
-        double healthy = history.healthyPeriods().stream().mapToDouble(Period::seconds).sum();
-        log.print("%d events; %.0f of %.0f s were healthy".formatted(history.events().size(), healthy, history.now()));
+        double healthy =
+                history.healthyPeriods().stream().mapToDouble(Period::seconds).sum();
+        log.print("%d events; %.0f of %.0f s were healthy"
+                .formatted(history.events().size(), healthy, history.now()));
         SoakInvariants.Verdict verdict = SoakInvariants.judge(history);
         log.print("invariants that applied: " + verdict.applied());
         log.print("excuses: " + verdict.excuses() + "; known faults: " + verdict.knownFaults());

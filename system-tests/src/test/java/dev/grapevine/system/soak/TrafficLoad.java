@@ -43,7 +43,8 @@ final class TrafficLoad {
                 INTERVAL_MILLIS,
                 () -> sessions.put(UUID.randomUUID().toString(), payload(), Duration.ofSeconds(20))
                         .join());
-        Coordination group = Coordination.open(node, "traffic", tasks.instance.pod().ringOptions());
+        Coordination group =
+                Coordination.open(node, "traffic", tasks.instance.pod().ringOptions());
         tasks.every(2 * INTERVAL_MILLIS, () -> useOnce(group));
     }
 

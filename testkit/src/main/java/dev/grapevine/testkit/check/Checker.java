@@ -82,7 +82,10 @@ public final class Checker {
     /** Returns the names that {@link #only} and {@link #without} take, by their sort: workloads, options, faults and presets. */
     public Map<String, List<String>> parts() {
         Map<String, List<String>> parts = new LinkedHashMap<>();
-        parts.put("workloads", Stream.concat(Guarantees.workloads().stream(), workloads.keySet().stream()).toList());
+        parts.put(
+                "workloads",
+                Stream.concat(Guarantees.workloads().stream(), workloads.keySet().stream())
+                        .toList());
         parts.putAll(Swarm.parts());
         return parts;
     }
@@ -99,8 +102,10 @@ public final class Checker {
      * @throws IllegalArgumentException if the name has another form, or is taken
      */
     public Checker workload(String name, Supplier<? extends Workload> factory) {
-        if (!name.matches("[a-z][a-z0-9-]*")) throw new IllegalArgumentException("the name of a workload must be like ticket-sales: " + name);
-        if (names().contains(name)) throw new IllegalArgumentException("the name " + name + " is taken: choose another for the workload");
+        if (!name.matches("[a-z][a-z0-9-]*"))
+            throw new IllegalArgumentException("the name of a workload must be like ticket-sales: " + name);
+        if (names().contains(name))
+            throw new IllegalArgumentException("the name " + name + " is taken: choose another for the workload");
         workloads.put(name, Objects.requireNonNull(factory, "factory must not be null"));
         return this;
     }
@@ -111,8 +116,10 @@ public final class Checker {
      * @throws IllegalArgumentException if its name is taken
      */
     public Checker invariant(Invariant invariant) {
-        if (invariant.name().equals(Guarantees.NO_EXCEPTION) || invariants.stream().anyMatch(other -> other.name().equals(invariant.name())))
-            throw new IllegalArgumentException("the name " + invariant.name() + " is taken: choose another for the invariant");
+        if (invariant.name().equals(Guarantees.NO_EXCEPTION)
+                || invariants.stream().anyMatch(other -> other.name().equals(invariant.name())))
+            throw new IllegalArgumentException(
+                    "the name " + invariant.name() + " is taken: choose another for the invariant");
         invariants.add(invariant);
         return this;
     }
@@ -147,7 +154,8 @@ public final class Checker {
     private List<String> known(String... names) {
         for (String name : names)
             if (!names().contains(name))
-                throw new IllegalArgumentException("there is no workload, option or fault \"" + name + "\": choose from " + String.join(", ", names()));
+                throw new IllegalArgumentException("there is no workload, option or fault \"" + name
+                        + "\": choose from " + String.join(", ", names()));
         return Stream.of(names).flatMap(name -> Swarm.expand(name).stream()).toList();
     }
 
@@ -213,7 +221,8 @@ public final class Checker {
     }
 
     private static long within(String what, long value, long max) {
-        if (value < 1 || value > max) throw new IllegalArgumentException(what + " must be from 1 to " + max + ": " + value);
+        if (value < 1 || value > max)
+            throw new IllegalArgumentException(what + " must be from 1 to " + max + ": " + value);
         return value;
     }
 
@@ -237,7 +246,8 @@ public final class Checker {
     public Checker find(String knownFault) {
         List<String> names = KnownFault.ALL.stream().map(KnownFault::name).toList();
         if (!names.contains(knownFault))
-            throw new IllegalArgumentException("there is no known fault \"" + knownFault + "\": choose from " + String.join(", ", names));
+            throw new IllegalArgumentException(
+                    "there is no known fault \"" + knownFault + "\": choose from " + String.join(", ", names));
         wanted = knownFault;
         return this;
     }
@@ -260,17 +270,25 @@ public final class Checker {
      * @throws IllegalStateException if an invariant throws an exception
      */
     public Report run() {
-        List<String> own = workloads.keySet().stream().filter(name -> !without.contains(name)).toList();
+        List<String> own = workloads.keySet().stream()
+                .filter(name -> !without.contains(name))
+                .toList();
         Swarm swarm = new Swarm(Guarantees.workloads(), own, only, without, members, faults);
         Runner runner = new Runner(workloads, invariants, customizer);
         Tally tally = new Tally(invariants, wanted);
         Duration limit = time;
-        long end = histories > 0 ? firstSeed + histories : limit == null ? firstSeed + DEFAULT_HISTORIES : Long.MAX_VALUE;
+        long end =
+                histories > 0 ? firstSeed + histories : limit == null ? firstSeed + DEFAULT_HISTORIES : Long.MAX_VALUE;
         AtomicBoolean hasThrown = new AtomicBoolean();
-        BooleanSupplier isOver = () -> isCancelled.getAsBoolean() || hasThrown.get() || limit != null && tally.seconds() >= limit.toMillis() / 1e3;
+        BooleanSupplier isOver = () -> isCancelled.getAsBoolean()
+                || hasThrown.get()
+                || limit != null && tally.seconds() >= limit.toMillis() / 1e3;
         AtomicLong next = new AtomicLong(firstSeed);
         Runnable search = () -> {
-            for (long seed; (keepsGoing || tally.found().isEmpty()) && !isOver.getAsBoolean() && (seed = next.getAndIncrement()) < end; ) {
+            for (long seed;
+                    (keepsGoing || tally.found().isEmpty())
+                            && !isOver.getAsBoolean()
+                            && (seed = next.getAndIncrement()) < end; ) {
                 runner.run(swarm.draw(seed), isOver).ifPresent(tally::add);
                 listener.onHistory(tally.histories());
             }
@@ -279,8 +297,13 @@ public final class Checker {
         double seconds = tally.seconds();
         List<Tally.Found> found = tally.found();
         List<Failure> failures = new ArrayList<>();
-        for (Tally.Found first : keepsGoing || found.isEmpty() ? found : found.subList(0, 1)) failures.add(shrink(runner, first));
-        return tally.report(firstSeed, seconds, failures, only.isEmpty() && workloads.keySet().containsAll(without) && members == 0);
+        for (Tally.Found first : keepsGoing || found.isEmpty() ? found : found.subList(0, 1))
+            failures.add(shrink(runner, first));
+        return tally.report(
+                firstSeed,
+                seconds,
+                failures,
+                only.isEmpty() && workloads.keySet().containsAll(without) && members == 0);
     }
 
     private static void inParallel(List<Runnable> tasks, AtomicBoolean hasThrown) {

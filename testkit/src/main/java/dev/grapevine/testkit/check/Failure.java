@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
  * @param plan the text that {@link Checker#replay} takes
  * @param timeline the disturbances, and the events around the violation
  */
-public record Failure(String invariant, String knownFault, String message, double at, String plan, List<Line> timeline) {
+public record Failure(
+        String invariant, String knownFault, String message, double at, String plan, List<Line> timeline) {
     /** What a line of a timeline tells of. */
     public enum Kind {
         FAULT,

@@ -42,11 +42,17 @@ final class PlanShrinker {
         do {
             before = plan();
             remove(plan -> plan.steps(), PlanShrinker::withSteps);
-            remove(plan -> plan.setup().workloads(), (plan, kept) -> with(plan, setup().members(), kept, setup().options(), setup().limits()));
+            remove(
+                    plan -> plan.setup().workloads(),
+                    (plan, kept) -> with(plan, setup().members(), kept, setup().options(), setup().limits()));
             remove(plan -> List.copyOf(plan.setup().limits().keySet()), PlanShrinker::withLimits);
-            remove(plan -> List.copyOf(plan.setup().options()), (plan, kept) -> with(plan, setup().members(), setup().workloads(), Set.copyOf(kept), setup().limits()));
+            remove(
+                    plan -> List.copyOf(plan.setup().options()),
+                    (plan, kept) ->
+                            with(plan, setup().members(), setup().workloads(), Set.copyOf(kept), setup().limits()));
             for (int members : new int[] {1, 2, 3, setup().members() / 2, setup().members() - 1})
-                if (members >= 1 && members < setup().members()) attempt(with(plan(), members, setup().workloads(), setup().options(), setup().limits()));
+                if (members >= 1 && members < setup().members())
+                    attempt(with(plan(), members, setup().workloads(), setup().options(), setup().limits()));
         } while (!plan().equals(before));
         for (int i = 0; i < plan().steps().size(); i++) shorten(i);
         return smallest.toFailure(smallest.find(target).orElseThrow());
@@ -87,7 +93,10 @@ final class PlanShrinker {
         for (Step step : plan.steps()) {
             if (next < kept.size() && kept.get(next).equals(step)) {
                 next++;
-                steps.add(step.kind() == FaultKind.SETTLE ? step : new Step(step.kind(), step.after() + delay, step.seconds(), step.variant()));
+                steps.add(
+                        step.kind() == FaultKind.SETTLE
+                                ? step
+                                : new Step(step.kind(), step.after() + delay, step.seconds(), step.variant()));
                 delay = 0;
             } else delay += step.after();
         }
@@ -101,13 +110,17 @@ final class PlanShrinker {
         return with(plan, setup.members(), setup.workloads(), setup.options(), limits);
     }
 
-    private static Plan with(Plan plan, int members, List<String> workloads, Set<Option> options, Map<Limit, Integer> limits) {
-        return new Plan(new Setup(plan.setup().seed(), members, workloads, Swarm.withoutConflicts(options), limits), plan.steps());
+    private static Plan with(
+            Plan plan, int members, List<String> workloads, Set<Option> options, Map<Limit, Integer> limits) {
+        return new Plan(
+                new Setup(plan.setup().seed(), members, workloads, Swarm.withoutConflicts(options), limits),
+                plan.steps());
     }
 
     private boolean attempt(Plan candidate) {
         if (candidate.equals(plan()) || attempts++ >= MAX_ATTEMPTS) return false;
-        Optional<Verdict> failed = runner.apply(candidate).filter(verdict -> verdict.find(target).isPresent());
+        Optional<Verdict> failed =
+                runner.apply(candidate).filter(verdict -> verdict.find(target).isPresent());
         failed.ifPresent(verdict -> smallest = verdict);
         return failed.isPresent();
     }

@@ -47,7 +47,8 @@ public record Report(
 
     @Override
     public String toString() {
-        List<String> parts = new ArrayList<>(List.of((passed() ? "PASSED " : "FAILED after ") + histories + " histories"));
+        List<String> parts =
+                new ArrayList<>(List.of((passed() ? "PASSED " : "FAILED after ") + histories + " histories"));
         failures.forEach(failure -> parts.add(failure.toString()));
         if (!hardlyApplied.isEmpty()) parts.add("These invariants were hardly ever applied: " + hardlyApplied);
         return String.join("\n\n", parts);

@@ -30,7 +30,10 @@ final class Runner {
     private final List<Invariant> invariants;
     private final Consumer<Grapevine.Builder> customizer;
 
-    Runner(Map<String, Supplier<? extends Workload>> ownWorkloads, List<Invariant> invariants, Consumer<Grapevine.Builder> customizer) {
+    Runner(
+            Map<String, Supplier<? extends Workload>> ownWorkloads,
+            List<Invariant> invariants,
+            Consumer<Grapevine.Builder> customizer) {
         this.ownWorkloads = new TreeMap<>(ownWorkloads);
         this.invariants = List.copyOf(invariants);
         this.customizer = customizer;
@@ -45,7 +48,8 @@ final class Runner {
         if (isCancelled.getAsBoolean()) return Optional.empty();
         CompletableFuture<Run> started = new CompletableFuture<>();
         CompletableFuture<Verdict> verdict = CompletableFuture.supplyAsync(
-                () -> perform(plan, started), task -> Thread.ofPlatform().name("history").daemon().start(task));
+                () -> perform(plan, started),
+                task -> Thread.ofPlatform().name("history").daemon().start(task));
         double progress = -1;
         for (long progressNanos = 0; ; ) {
             try {
@@ -59,7 +63,11 @@ final class Runner {
                     progressNanos = System.nanoTime();
                 } else if (System.nanoTime() - progressNanos > HANG_NANOS) {
                     History nothing = new HistoryWriter(plan.setup(), () -> 0).finish();
-                    return Optional.of(Verdict.ofCrash(plan, nothing, progress, "a machine or a workload has blocked for three minutes of real time"));
+                    return Optional.of(Verdict.ofCrash(
+                            plan,
+                            nothing,
+                            progress,
+                            "a machine or a workload has blocked for three minutes of real time"));
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

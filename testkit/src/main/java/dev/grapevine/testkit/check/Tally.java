@@ -58,11 +58,21 @@ final class Tally {
         simulatedSeconds += verdict.history().now();
         verdict.applied().forEach(invariant -> applied.merge(invariant, 1L, Long::sum));
         verdict.excuses().forEach(excuse -> excuses.merge(excuse, 1L, Long::sum));
-        verdict.findings().stream().map(Finding::knownFault).distinct().forEach(name -> known.computeIfPresent(name,
-                (key, before) -> new Report.Known(name, before.histories() + 1, before.histories() == 0 ? seconds() : before.firstAfter())));
+        verdict.findings().stream()
+                .map(Finding::knownFault)
+                .distinct()
+                .forEach(name -> known.computeIfPresent(
+                        name,
+                        (key, before) -> new Report.Known(
+                                name,
+                                before.histories() + 1,
+                                before.histories() == 0 ? seconds() : before.firstAfter())));
         for (Finding finding : verdict.findings())
             if (finding.knownFault().equals(wanted))
-                found.merge(finding.invariant(), new Found(verdict, finding), (one, other) -> seed(one) <= seed(other) ? one : other);
+                found.merge(
+                        finding.invariant(),
+                        new Found(verdict, finding),
+                        (one, other) -> seed(one) <= seed(other) ? one : other);
     }
 
     private static long seed(Found found) {
@@ -71,18 +81,31 @@ final class Tally {
 
     /** Returns the failures in the order of their seeds. */
     synchronized List<Found> found() {
-        return found.values().stream().sorted(Comparator.comparingLong(Tally::seed)).toList();
+        return found.values().stream()
+                .sorted(Comparator.comparingLong(Tally::seed))
+                .toList();
     }
 
     /** @param isComplete whether the search could use all parts, so that every invariant had its chance */
     synchronized Report report(long firstSeed, double seconds, List<Failure> failures, boolean isComplete) {
         List<String> hardlyApplied = !isComplete || histories < HISTORIES_TO_JUDGE
                 ? List.of()
-                : applied.keySet().stream().filter(name -> applied.getOrDefault(name, 0L) < histories / RAREST - 2).toList();
+                : applied.keySet().stream()
+                        .filter(name -> applied.getOrDefault(name, 0L) < histories / RAREST - 2)
+                        .toList();
         Map<String, Long> probes = probes();
         probes.entrySet().removeIf(probe -> probe.getValue() > probesBefore.getOrDefault(probe.getKey(), 0L));
-        return new Report(firstSeed, histories, seconds, simulatedSeconds, failures, Collections.unmodifiableMap(applied), hardlyApplied,
-                Collections.unmodifiableMap(excuses), List.copyOf(known.values()), List.copyOf(probes.keySet()));
+        return new Report(
+                firstSeed,
+                histories,
+                seconds,
+                simulatedSeconds,
+                failures,
+                Collections.unmodifiableMap(applied),
+                hardlyApplied,
+                Collections.unmodifiableMap(excuses),
+                List.copyOf(known.values()),
+                List.copyOf(probes.keySet()));
     }
 
     private static Map<String, Long> probes() {

@@ -23,11 +23,22 @@ final class Timeline {
         Pattern subject = Pattern.compile("(?<!\\w)" + Pattern.quote(violation.subject()) + "(?![\\d_])");
         List<Line> events = violation.subject().isEmpty()
                 ? List.of()
-                : history.events().stream().map(Timeline::line).filter(line -> subject.matcher(line.process() + " " + line.text()).find()).toList();
-        int before = (int) events.stream().filter(line -> line.at() <= violation.at()).count();
+                : history.events().stream()
+                        .map(Timeline::line)
+                        .filter(line -> subject.matcher(line.process() + " " + line.text())
+                                .find())
+                        .toList();
+        int before = (int)
+                events.stream().filter(line -> line.at() <= violation.at()).count();
         List<Line> lines = new ArrayList<>(faults(history));
-        lines.addAll(events.subList(Math.max(0, before - EVENTS_BEFORE), Math.min(events.size(), before + EVENTS_AFTER)));
-        lines.add(new Line(violation.at(), violation.at(), Kind.VIOLATION, "", violation.message().lines().findFirst().orElse("")));
+        lines.addAll(
+                events.subList(Math.max(0, before - EVENTS_BEFORE), Math.min(events.size(), before + EVENTS_AFTER)));
+        lines.add(new Line(
+                violation.at(),
+                violation.at(),
+                Kind.VIOLATION,
+                "",
+                violation.message().lines().findFirst().orElse("")));
         return sorted(lines);
     }
 
@@ -40,18 +51,31 @@ final class Timeline {
 
     private static List<Line> faults(History history) {
         return history.disturbances().stream()
-                .map(fault -> new Line(fault.from(), Math.min(fault.to(), history.now()), Kind.FAULT, "", fault.toString()))
+                .map(fault ->
+                        new Line(fault.from(), Math.min(fault.to(), history.now()), Kind.FAULT, "", fault.toString()))
                 .toList();
     }
 
     private static Line line(Event<?> event) {
-        return new Line(event.at(), event.at(), Kind.EVENT, event.instance().toString(), event.fact().toString());
+        return new Line(
+                event.at(),
+                event.at(),
+                Kind.EVENT,
+                event.instance().toString(),
+                event.fact().toString());
     }
 
     private static List<Line> sorted(List<Line> lines) {
         return lines.stream()
                 .sorted(Comparator.comparingDouble(Line::at))
-                .map(line -> line.text().length() <= MAX_TEXT ? line : new Line(line.at(), line.until(), line.kind(), line.process(), line.text().substring(0, MAX_TEXT) + "..."))
+                .map(line -> line.text().length() <= MAX_TEXT
+                        ? line
+                        : new Line(
+                                line.at(),
+                                line.until(),
+                                line.kind(),
+                                line.process(),
+                                line.text().substring(0, MAX_TEXT) + "..."))
                 .toList();
     }
 }

@@ -29,13 +29,16 @@ record Verdict(Plan plan, History history, List<String> applied, Set<String> exc
     }
 
     static Verdict of(Plan plan, History history, List<Invariant> invariants) {
-        Verdict verdict = new Verdict(plan, history, new ArrayList<>(List.of(Guarantees.NO_EXCEPTION)), new TreeSet<>(), new ArrayList<>());
+        Verdict verdict = new Verdict(
+                plan, history, new ArrayList<>(List.of(Guarantees.NO_EXCEPTION)), new TreeSet<>(), new ArrayList<>());
         for (Invariant invariant : invariants) {
             Checks checks = invariant.judge(history);
             if (checks.hasApplied()) verdict.applied.add(invariant.name());
             verdict.excuses.addAll(checks.excuses());
             for (Checks.Violation violation : checks.violations()) {
-                String known = KnownFault.find(invariant.name(), history, violation).map(KnownFault::name).orElse("");
+                String known = KnownFault.find(invariant.name(), history, violation)
+                        .map(KnownFault::name)
+                        .orElse("");
                 Finding finding = new Finding(invariant.name(), known, violation);
                 if (verdict.find(finding).isEmpty()) verdict.findings.add(finding);
             }
@@ -47,7 +50,10 @@ record Verdict(Plan plan, History history, List<String> applied, Set<String> exc
     static Verdict of(Plan plan, History history, Throwable thrown) {
         Throwable cause = thrown;
         while (cause.getCause() != null) cause = cause.getCause();
-        String trace = Arrays.stream(cause.getStackTrace()).limit(12).map(frame -> "\n    at " + frame).collect(Collectors.joining());
+        String trace = Arrays.stream(cause.getStackTrace())
+                .limit(12)
+                .map(frame -> "\n    at " + frame)
+                .collect(Collectors.joining());
         return ofCrash(plan, history, history.now(), cause + trace);
     }
 
@@ -62,6 +68,12 @@ record Verdict(Plan plan, History history, List<String> applied, Set<String> exc
 
     Failure toFailure(Finding finding) {
         Checks.Violation violation = finding.violation;
-        return new Failure(finding.invariant, finding.knownFault, violation.message(), violation.at(), plan.toString(), Timeline.of(history, violation));
+        return new Failure(
+                finding.invariant,
+                finding.knownFault,
+                violation.message(),
+                violation.at(),
+                plan.toString(),
+                Timeline.of(history, violation));
     }
 }

@@ -22,11 +22,14 @@ final class ClockFaults {
         fault.victim().ifPresent(victim -> {
             long range = fault.pick(List.of(2_000L, 60_000L, MAX_LASTING_MILLIS, DAYS_MILLIS, DAYS_MILLIS));
             setOffset(fault.cluster, victim, fault.random.nextLong(-range, range));
-            if (fault.oneIn(3)) fault.cluster.inBackground(() -> ProcessFaults.restart(fault.lasting(0.1), victim, false, fault.random.nextBoolean())); // as a reboot does
+            if (fault.oneIn(3))
+                fault.cluster.inBackground(() -> ProcessFaults.restart(
+                        fault.lasting(0.1), victim, false, fault.random.nextBoolean())); // as a reboot does
             if (range <= MAX_LASTING_MILLIS && fault.random.nextBoolean()) return;
             // So far off, a clock is a fault for as long as it stays so: it may refuse every certificate.
             if (range > MAX_LASTING_MILLIS)
-                fault.cluster.begin(Cause.CLOCK, fault.cluster.topology.machineOf(victim), "that clock stays wrong", fault.seconds);
+                fault.cluster.begin(
+                        Cause.CLOCK, fault.cluster.topology.machineOf(victim), "that clock stays wrong", fault.seconds);
             fault.cluster.sleep(fault.seconds);
             setOffset(fault.cluster, victim, 0);
         });
@@ -34,15 +37,27 @@ final class ClockFaults {
 
     private static void setOffset(Cluster cluster, Instance victim, long millis) {
         long jump = cluster.clocks.setOffset(victim.pod().machine(), millis);
-        cluster.begin(Cause.CLOCK, cluster.topology.machineOf(victim), "the wall clock of the machine of " + victim + " jumps by " + jump + " ms", 0);
+        cluster.begin(
+                Cause.CLOCK,
+                cluster.topology.machineOf(victim),
+                "the wall clock of the machine of " + victim + " jumps by " + jump + " ms",
+                0);
     }
 
     /** Lets clock rates differ by almost 10 % for a while. */
     static void drift(Injection fault) {
         Cluster cluster = fault.cluster;
-        List<Integer> machines = cluster.history.running().stream().map(instance -> instance.pod().machine()).distinct().toList();
-        for (int machine : machines) cluster.clocks.setDrift(machine, (fault.random.nextBoolean() ? 9 : -9) * PERCENT_PPB / 2);
+        List<Integer> machines = cluster.history.running().stream()
+                .map(instance -> instance.pod().machine())
+                .distinct()
+                .toList();
+        for (int machine : machines)
+            cluster.clocks.setDrift(machine, (fault.random.nextBoolean() ? 9 : -9) * PERCENT_PPB / 2);
         fault.lasting(Math.min(fault.seconds, MAX_DRIFT_SECONDS))
-                .disturb(Cause.CLOCK, Topology.all(), "clock rates differ by up to 9 %", () -> machines.forEach(machine -> cluster.clocks.setDrift(machine, 0)));
+                .disturb(
+                        Cause.CLOCK,
+                        Topology.all(),
+                        "clock rates differ by up to 9 %",
+                        () -> machines.forEach(machine -> cluster.clocks.setDrift(machine, 0)));
     }
 }

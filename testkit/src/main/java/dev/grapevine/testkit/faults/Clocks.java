@@ -36,10 +36,13 @@ final class Clocks {
 
     void setDrift(int machine, long ppb) {
         drifts.put(machine, ppb);
-        for (Host host : cluster.simulation().hosts()) if (cluster.topology.machine(host.index()) == machine) applyTo(host);
+        for (Host host : cluster.simulation().hosts())
+            if (cluster.topology.machine(host.index()) == machine) applyTo(host);
     }
 
     private List<Instance> on(int machine) {
-        return cluster.history.running().stream().filter(instance -> instance.pod().machine() == machine).toList();
+        return cluster.history.running().stream()
+                .filter(instance -> instance.pod().machine() == machine)
+                .toList();
     }
 }

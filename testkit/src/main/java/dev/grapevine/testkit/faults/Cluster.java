@@ -50,7 +50,8 @@ final class Cluster implements AutoCloseable {
     /** What a restart keeps. */
     record Identity(String name, int disk, boolean isParticipant) {
         static Identity of(Instance instance) {
-            return new Identity(instance.name(), instance.pod().disk(), instance.pod().isParticipant());
+            return new Identity(
+                    instance.name(), instance.pod().disk(), instance.pod().isParticipant());
         }
     }
 
@@ -69,7 +70,8 @@ final class Cluster implements AutoCloseable {
     boolean isRollingOut;
 
     /** The partition into which the next process starts, if any. */
-    @Nullable Injection cutsOffNextStart;
+    @Nullable
+    Injection cutsOffNextStart;
 
     Runnable onChange = () -> {};
     Consumer<Instance> onStart = instance -> {};
@@ -121,7 +123,8 @@ final class Cluster implements AutoCloseable {
     /** Starts the first members from nothing. */
     void install() {
         for (int i = 0; i < setup.members(); i++) {
-            if (setup.has(Option.STAGGERED_START) && i > 0) sleep(setup.random("start " + i).nextDouble(10.0 / setup.members()));
+            if (setup.has(Option.STAGGERED_START) && i > 0)
+                sleep(setup.random("start " + i).nextDouble(10.0 / setup.members()));
             start(newIdentity(i < participants), i == 0 ? 0 : nextHost(), revision);
         }
     }
@@ -136,7 +139,8 @@ final class Cluster implements AutoCloseable {
     /** Starts a pod on a new host, or on that of one which has ended. */
     Instance add(Identity identity, Revision settings, RandomGenerator random) {
         List<Instance> ended = latest.values().stream()
-                .filter(instance -> !instance.isRunning() && !reserved.get(instance.pod().host()))
+                .filter(instance ->
+                        !instance.isRunning() && !reserved.get(instance.pod().host()))
                 .toList();
         boolean isCrowded = nextHost() > Topology.MAX_HOSTS / 2;
         if (ended.isEmpty() || random.nextInt(3) == 0 && !isCrowded) return start(identity, nextHost(), settings);
@@ -183,8 +187,15 @@ final class Cluster implements AutoCloseable {
         Integer index = indexes.get(host);
         Instance before = latest.get(host);
         boolean isReused = foreignPods != null && before != null && foreignPods.takeAddressOf(before, index(before));
-        Pod pod = new Pod(identity.name, host, topology.machine(host), identity.disk, identity.isParticipant,
-                settings.number(), settings.ringOptions(), settings.hasArbiter());
+        Pod pod = new Pod(
+                identity.name,
+                host,
+                topology.machine(host),
+                identity.disk,
+                identity.isParticipant,
+                settings.number(),
+                settings.ringOptions(),
+                settings.hasArbiter());
         if (index == null) indexes.put(host, simulated.size());
         while (!tryBoot(pod, settings.defect(), index)) sleep(RESTART_BACKOFF);
         reserved.clear(host);
@@ -216,7 +227,8 @@ final class Cluster implements AutoCloseable {
         clocks.applyTo(simulation().hosts().get(pod.host()));
         Grapevine.Builder builder = NodeBuilders.forPod(setup, pod, topology.zone(pod.host()), bootingDefect);
         if (setup.has(Option.TLS) && bootingDefect != Revision.Defect.WRONG_KEY) builder.tls(simulated.tls(index));
-        if (pod.hasArbiter()) builder.arbiter(platform.arbiterFor(pod.host(), bootingDefect == Revision.Defect.OTHER_ARBITER));
+        if (pod.hasArbiter())
+            builder.arbiter(platform.arbiterFor(pod.host(), bootingDefect == Revision.Defect.OTHER_ARBITER));
         customizer.accept(builder);
         return builder;
     }
@@ -241,7 +253,9 @@ final class Cluster implements AutoCloseable {
 
     private void synchronize(Instance instance) {
         if (instance.stoppedAt() != History.NEVER) return;
-        instance.call(new Lifecycle.InitialSync(SYNC_TIMEOUT), () -> instance.node().initialSync(duration(SYNC_TIMEOUT)))
+        instance.call(
+                        new Lifecycle.InitialSync(SYNC_TIMEOUT),
+                        () -> instance.node().initialSync(duration(SYNC_TIMEOUT)))
                 .whenComplete((done, error) -> {
                     if (!instance.isRunning()) return;
                     if (error != null) instance.after(0.1, () -> synchronize(instance));
@@ -254,8 +268,12 @@ final class Cluster implements AutoCloseable {
 
     /** Keeps the seeds' DNS record current. */
     private void publishAddresses() {
-        network().setDnsRecord(NodeBuilders.SERVICE,
-                history.running().stream().flatMap(instance -> host(instance).addresses().stream()).toList());
+        network()
+                .setDnsRecord(
+                        NodeBuilders.SERVICE,
+                        history.running().stream()
+                                .flatMap(instance -> host(instance).addresses().stream())
+                                .toList());
     }
 
     // ---- stopping ----
@@ -267,7 +285,9 @@ final class Cluster implements AutoCloseable {
 
     /** Returns the processes that no step is about to end, frozen or not. */
     List<Instance> unclaimed() {
-        return history.running().stream().filter(instance -> !claimed.contains(instance)).toList();
+        return history.running().stream()
+                .filter(instance -> !claimed.contains(instance))
+                .toList();
     }
 
     /** Reserves a process for the step that will end it. Returns false if another step has done so. */
@@ -356,10 +376,13 @@ final class Cluster implements AutoCloseable {
     void inspect() {
         List<Instance> running = history.running();
         Set<String> names = running.stream().map(Instance::name).collect(Collectors.toSet());
-        writer.setAgreed(!running.isEmpty() && running.stream().allMatch(instance -> instance.isReady()
-                && instance.isAwake()
-                && instance.node().liveMembers() == names.size()
-                && instance.node().members().stream().allMatch(member -> member.isLive() == names.contains(member.name()))));
+        writer.setAgreed(!running.isEmpty()
+                && running.stream()
+                        .allMatch(instance -> instance.isReady()
+                                && instance.isAwake()
+                                && instance.node().liveMembers() == names.size()
+                                && instance.node().members().stream()
+                                        .allMatch(member -> member.isLive() == names.contains(member.name()))));
     }
 
     private static List<String> peers(Instance instance) {

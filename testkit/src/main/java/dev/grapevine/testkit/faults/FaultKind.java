@@ -132,7 +132,8 @@ public enum FaultKind {
             case SLOW_DISK -> ServiceFaults.slowDisk(fault);
             case EXPIRED_CERTIFICATE -> ServiceFaults.expireCertificate(fault);
             case SLOW_LISTENERS -> ProcessFaults.misbehave(fault, Cause.SLOW_LISTENERS, "listeners block");
-            case HANGING_CODE -> ProcessFaults.misbehave(fault, Cause.HANGING_CODE, "handlers, jobs and lock holders hang");
+            case HANGING_CODE ->
+                ProcessFaults.misbehave(fault, Cause.HANGING_CODE, "handlers, jobs and lock holders hang");
             case THROWING_CODE -> ProcessFaults.misbehave(fault, Cause.THROWING_CODE, "handlers and jobs throw");
             case ABANDONED_FUTURES -> ProcessFaults.misbehave(fault, Cause.ABANDONED_FUTURES, "futures are abandoned");
         }

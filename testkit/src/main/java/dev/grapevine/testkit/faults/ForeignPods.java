@@ -29,9 +29,11 @@ public final class ForeignPods {
     ForeignPods(History history, SimulatedCluster members, IpStack stack) {
         this.history = history;
         this.members = members;
-        strangers = members.startOtherCluster(1, index -> NodeBuilders.forNetwork(history.setup(), PREFIX + index, false));
+        strangers =
+                members.startOtherCluster(1, index -> NodeBuilders.forNetwork(history.setup(), PREFIX + index, false));
         strangers.ipStacks(index -> stack);
-        strangers.deploy(node -> node.onMember(change -> see(node, change.member().name())));
+        strangers.deploy(
+                node -> node.onMember(change -> see(node, change.member().name())));
     }
 
     /** Starts a foreign pod at the address of a process that has ended. Returns false if there are enough, or it is too early. */

@@ -45,13 +45,17 @@ final class Injection {
         if (candidates.isEmpty() || draw < 3) return candidates;
         if (draw == 3) return List.of(candidates.getFirst());
         if (draw == 4 || active.isEmpty()) return draw < 6 ? List.of(candidates.getLast()) : candidates;
-        List<Instance> side = candidates.stream().filter(instance -> active.getFirst().hits(instance) == draw < 8).toList();
+        List<Instance> side = candidates.stream()
+                .filter(instance -> active.getFirst().hits(instance) == draw < 8)
+                .toList();
         return side.isEmpty() ? candidates : side;
     }
 
     /** Returns one of these, or up to half of them; none if there are none. */
     List<Instance> someOf(List<Instance> candidates) {
-        return random.nextBoolean() ? take(aim(candidates), 1) : take(candidates, 1 + random.nextInt(Math.max(1, candidates.size() / 2)));
+        return random.nextBoolean()
+                ? take(aim(candidates), 1)
+                : take(candidates, 1 + random.nextInt(Math.max(1, candidates.size() / 2)));
     }
 
     List<Instance> take(List<Instance> candidates, int count) {

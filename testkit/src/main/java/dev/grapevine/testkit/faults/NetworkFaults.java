@@ -24,17 +24,29 @@ final class NetworkFaults {
     private static final double MAX_TCP_BACKOFF = 120;
 
     private static final List<Option> DEFECTS = List.of(
-            Option.UDP_DROPPED, Option.TCP_DROPPED, Option.TCP_REJECTED, Option.SMALL_MTU, Option.SIDECARS, Option.PORT_MAPPINGS);
+            Option.UDP_DROPPED,
+            Option.TCP_DROPPED,
+            Option.TCP_REJECTED,
+            Option.SMALL_MTU,
+            Option.SIDECARS,
+            Option.PORT_MAPPINGS);
 
     private NetworkFaults() {}
 
     static void partition(Injection fault, List<Instance> members) {
-        if (!members.isEmpty()) partition(fault, Topology.side(members, fault.cluster.history.running(), fault.random), members.toString());
+        if (!members.isEmpty())
+            partition(fault, Topology.side(members, fault.cluster.history.running(), fault.random), members.toString());
     }
 
     /** Either side may also lose the arbiter and the seed provider, and its pods may be force-deleted. */
     static void partition(Injection fault, BitSet side, String members) {
-        block(fault, Cause.PARTITION, side, Partition.isolate(side), Partition.Scope.ALL, "a partition cuts off " + members);
+        block(
+                fault,
+                Cause.PARTITION,
+                side,
+                Partition.isolate(side),
+                Partition.Scope.ALL,
+                "a partition cuts off " + members);
         switch (fault.random.nextInt(4)) {
             case 0 -> ServiceFaults.cutOff(fault, side, "that side");
             case 1 -> ServiceFaults.cutOff(fault, fault.oneIn(3) ? Topology.allBut(side) : side, "one side");
@@ -47,12 +59,15 @@ final class NetworkFaults {
         List<Instance> side = new ArrayList<>(fault.take(fault.cluster.history.running(), 1));
         int stages = fault.random.nextInt(2, 4);
         for (int stage = 0; stage < stages; stage++) {
-            Injection part = fault.lasting(fault.random.nextBoolean() ? fault.seconds : fault.random.nextDouble(0.5, 6));
+            Injection part =
+                    fault.lasting(fault.random.nextBoolean() ? fault.seconds : fault.random.nextDouble(0.5, 6));
             List<Instance> running = fault.cluster.history.running();
             side.retainAll(running);
             if (!side.isEmpty()) isolate(part.lasting(part.seconds + 0.001), side);
             fault.cluster.sleep(part.seconds);
-            List<Instance> others = fault.cluster.history.running().stream().filter(instance -> !side.contains(instance)).toList();
+            List<Instance> others = fault.cluster.history.running().stream()
+                    .filter(instance -> !side.contains(instance))
+                    .toList();
             if (fault.random.nextBoolean()) side.clear();
             side.addAll(fault.take(others, fault.oneIn(4) ? 2 : 1));
         }
@@ -84,7 +99,8 @@ final class NetworkFaults {
         boolean isToOne = fault.oneIn(3);
         BitSet far = isToOne ? Topology.hosts(one) : Topology.allBut(near);
         String peers = isToOne ? one.toString() : "the others";
-        if (fault.random.nextBoolean()) block(fault, new Partition.OneWay(near, far), "nothing gets from " + side + " to " + peers);
+        if (fault.random.nextBoolean())
+            block(fault, new Partition.OneWay(near, far), "nothing gets from " + side + " to " + peers);
         else block(fault, new Partition.OneWay(far, near), "nothing gets from " + peers + " to " + side);
     }
 
@@ -93,8 +109,10 @@ final class NetworkFaults {
         long onMillis = fault.random.nextLong(100, 6_000);
         long offMillis = fault.random.nextLong(100, 6_000);
         Partition apart = Partition.isolate(Topology.hosts(side));
-        block(fault,
-                new Partition.FlipFlop(apart, fault.cluster.simulation().nowNanos(), onMillis * 1_000_000, offMillis * 1_000_000),
+        block(
+                fault,
+                new Partition.FlipFlop(
+                        apart, fault.cluster.simulation().nowNanos(), onMillis * 1_000_000, offMillis * 1_000_000),
                 side + " flap: " + onMillis + " ms cut off, " + offMillis + " ms connected");
     }
 
@@ -107,15 +125,24 @@ final class NetworkFaults {
             switch (fault.random.nextInt(3)) {
                 case 0 -> {
                     simulation.setInboundLoss(host, loss);
-                    outage(fault, victim + " loses " + percent + " % of what it should get", () -> simulation.setInboundLoss(host, Loss.NONE));
+                    outage(
+                            fault,
+                            victim + " loses " + percent + " % of what it should get",
+                            () -> simulation.setInboundLoss(host, Loss.NONE));
                 }
                 case 1 -> {
                     simulation.setOutboundLoss(host, loss);
-                    outage(fault, victim + " loses " + percent + " % of what it sends", () -> simulation.setOutboundLoss(host, Loss.NONE));
+                    outage(
+                            fault,
+                            victim + " loses " + percent + " % of what it sends",
+                            () -> simulation.setOutboundLoss(host, Loss.NONE));
                 }
-                default -> setLinks(fault,
-                        Link.LAN.loss(percent / 150.0).duplicate(0.1).reorder(0.2, (long) (1e9 * fault.between(0.3, 5))),
-                        "all links lose " + percent * 2 / 3 + " %, and copy and reorder packets");
+                default ->
+                    setLinks(
+                            fault,
+                            Link.LAN.loss(percent / 150.0).duplicate(0.1).reorder(0.2, (long)
+                                    (1e9 * fault.between(0.3, 5))),
+                            "all links lose " + percent * 2 / 3 + " %, and copy and reorder packets");
             }
         });
     }
@@ -129,7 +156,10 @@ final class NetworkFaults {
                 long bytes = (long) fault.between(2_000, 200_000);
                 Host host = fault.cluster.host(victim);
                 fault.cluster.simulation().bandwidth(host, bytes);
-                outage(fault, victim + " sends at most " + bytes + " bytes a second", () -> fault.cluster.simulation().bandwidth(host, 0));
+                outage(
+                        fault,
+                        victim + " sends at most " + bytes + " bytes a second",
+                        () -> fault.cluster.simulation().bandwidth(host, 0));
             });
     }
 
@@ -161,15 +191,22 @@ final class NetworkFaults {
         boolean isPair = fault.oneIn(DEFECTS.size());
         Option defect = fault.pick(DEFECTS);
         List<Fault> defects = victims.stream()
-                .filter(victim -> isPair || !cluster.setup.affects(defect, victim.pod().host()))
-                .map(victim -> isPair ? cluster.simulated.disconnect(cluster.index(victim), cluster.index(other)) : apply(cluster, defect, victim))
+                .filter(victim ->
+                        isPair || !cluster.setup.affects(defect, victim.pod().host()))
+                .map(victim -> isPair
+                        ? cluster.simulated.disconnect(cluster.index(victim), cluster.index(other))
+                        : apply(cluster, defect, victim))
                 .toList();
-        outage(fault, victims + (isPair ? " have no path to " + other : " get the defect " + Plan.label(defect)), () -> defects.forEach(Fault::heal));
+        outage(
+                fault,
+                victims + (isPair ? " have no path to " + other : " get the defect " + Plan.label(defect)),
+                () -> defects.forEach(Fault::heal));
     }
 
     /** Gives the host of a process the defects that last for the whole history. They are no faults. */
     static void applyLastingDefects(Cluster cluster, Instance first) {
-        for (Option defect : DEFECTS) if (cluster.setup.affects(defect, first.pod().host())) apply(cluster, defect, first);
+        for (Option defect : DEFECTS)
+            if (cluster.setup.affects(defect, first.pod().host())) apply(cluster, defect, first);
     }
 
     private static Fault apply(Cluster cluster, Option defect, Instance victim) {
@@ -197,14 +234,26 @@ final class NetworkFaults {
 
     static void isolate(Injection fault, List<Instance> side) {
         BitSet hosts = Topology.hosts(side);
-        block(fault, Cause.PARTITION, hosts, Partition.isolate(hosts), Partition.Scope.ALL, "a partition cuts off " + side);
+        block(
+                fault,
+                Cause.PARTITION,
+                hosts,
+                Partition.isolate(hosts),
+                Partition.Scope.ALL,
+                "a partition cuts off " + side);
     }
 
     private static void block(Injection fault, Partition partition, String description) {
         block(fault, Cause.NETWORK, Topology.all(), partition, Partition.Scope.ALL, description);
     }
 
-    private static void block(Injection fault, Cause cause, BitSet hosts, Partition partition, Partition.Scope scope, String description) {
+    private static void block(
+            Injection fault,
+            Cause cause,
+            BitSet hosts,
+            Partition partition,
+            Partition.Scope scope,
+            String description) {
         fault.cluster.network().partition(partition, scope);
         outage(fault, cause, hosts, description, () -> fault.cluster.network().heal(partition));
     }
@@ -220,7 +269,8 @@ final class NetworkFaults {
             heal.run();
             // TCP doubles its retransmission timeout, so a connection may stay silent for as long again.
             double backoff = Math.min(MAX_TCP_BACKOFF, cluster.history.now() - cluster.outageSince) - History.SETTLING;
-            if (--cluster.outages == 0 && backoff > 0) cluster.begin(Cause.NETWORK, Topology.all(), "the network is whole, but TCP may back off", backoff);
+            if (--cluster.outages == 0 && backoff > 0)
+                cluster.begin(Cause.NETWORK, Topology.all(), "the network is whole, but TCP may back off", backoff);
         });
     }
 }

@@ -32,7 +32,9 @@ public record Plan(Setup setup, List<Step> steps) {
     public Plan {
         if (setup.members() < 1 || setup.members() > MAX_MEMBERS)
             throw new IllegalArgumentException("members must be from 1 to " + MAX_MEMBERS + ": " + setup.members());
-        steps = steps.stream().filter(step -> step.kind().fits(setup) && step.seconds() <= MAX_SECONDS).toList();
+        steps = steps.stream()
+                .filter(step -> step.kind().fits(setup) && step.seconds() <= MAX_SECONDS)
+                .toList();
     }
 
     /** Returns the name of a fault, an option or a limit, as plans and reports have it. */
@@ -42,7 +44,9 @@ public record Plan(Setup setup, List<Step> steps) {
 
     /** Returns the constant with this {@link #label}. */
     public static <E extends Enum<E>> Optional<E> find(Class<E> type, String label) {
-        return Arrays.stream(type.getEnumConstants()).filter(part -> label(part).equals(label)).findAny();
+        return Arrays.stream(type.getEnumConstants())
+                .filter(part -> label(part).equals(label))
+                .findAny();
     }
 
     /**
@@ -80,16 +84,21 @@ public record Plan(Setup setup, List<Step> steps) {
         Set<Option> possible = Swarm.withoutConflicts(options);
         for (Option option : options)
             if (!possible.contains(option))
-                throw new IllegalArgumentException("the option " + label(option) + " does not go with the others of the plan: remove it");
+                throw new IllegalArgumentException(
+                        "the option " + label(option) + " does not go with the others of the plan: remove it");
         for (Step step : steps)
             if (!step.kind().fits(setup))
-                throw new IllegalArgumentException("the fault " + step + " cannot happen with the options of the plan: remove it");
+                throw new IllegalArgumentException(
+                        "the fault " + step + " cannot happen with the options of the plan: remove it");
         return new Plan(setup, steps);
     }
 
     private static <E extends Enum<E>> E part(Class<E> type, String label, String word) {
-        return find(type, label).orElseThrow(() -> new IllegalArgumentException(
-                "\"" + word + "\" in the plan is no workload, option, limit=N or fault(after,seconds,variant): copy the plan from a report"));
+        return find(type, label)
+                .orElseThrow(
+                        () -> new IllegalArgumentException(
+                                "\"" + word
+                                        + "\" in the plan is no workload, option, limit=N or fault(after,seconds,variant): copy the plan from a report"));
     }
 
     private static int within(Matcher number, int min, int max) {

@@ -51,7 +51,12 @@ final class Platform implements SeedProvider {
 
             @Override
             public boolean compareAndSet(String key, @Nullable String expected, String value) throws IOException {
-                return arbiter.call(host, true, () -> expected == null ? rows.putIfAbsent(key, value) == null : rows.replace(key, expected, value));
+                return arbiter.call(
+                        host,
+                        true,
+                        () -> expected == null
+                                ? rows.putIfAbsent(key, value) == null
+                                : rows.replace(key, expected, value));
             }
 
             @Override
@@ -66,7 +71,11 @@ final class Platform implements SeedProvider {
         if (!cluster.setup.has(Option.DATABASE_SEEDS) || seconds <= ROW_SECONDS) return;
         cluster.inBackground(() -> {
             cluster.sleep(ROW_SECONDS);
-            cluster.begin(Disturbance.Cause.UNLISTED_PODS, hosts, "their rows in the table of seeds expire", seconds - ROW_SECONDS);
+            cluster.begin(
+                    Disturbance.Cause.UNLISTED_PODS,
+                    hosts,
+                    "their rows in the table of seeds expire",
+                    seconds - ROW_SECONDS);
         });
     }
 
@@ -98,7 +107,9 @@ final class Platform implements SeedProvider {
     /** Returns an address of the family that all hosts have. */
     Address address(Instance instance) {
         List<Address> addresses = cluster.host(instance).addresses();
-        return cluster.topology.stack(1) == IpStack.IPV6 ? addresses.stream().filter(Address::v6).findAny().orElseThrow() : addresses.getFirst();
+        return cluster.topology.stack(1) == IpStack.IPV6
+                ? addresses.stream().filter(Address::v6).findAny().orElseThrow()
+                : addresses.getFirst();
     }
 
     private static List<String> texts(Stream<Address> addresses) {

@@ -14,16 +14,18 @@ final class PlatformFaults {
     /** Adds some members at once. Volumes may be old. The first may be cut off from its start, or during its sync. */
     static void scaleOut(Injection fault) {
         Cluster cluster = fault.cluster;
-        int room = Math.min(Plan.MAX_MEMBERS, 2 * cluster.setup.members() + 2) - cluster.history.running().size();
+        int room = Math.min(Plan.MAX_MEMBERS, 2 * cluster.setup.members() + 2)
+                - cluster.history.running().size();
         if (room <= 0) return;
         int count = fault.random.nextBoolean() ? 1 : fault.random.nextInt(1, Math.min(room, 6) + 1);
         Instance first = addOne(fault);
         switch (fault.random.nextInt(4)) {
             case 0 -> NetworkFaults.isolate(fault, List.of(first));
-            case 1 -> cluster.inBackground(() -> {
-                cluster.sleep(fault.random.nextDouble(1.5));
-                NetworkFaults.isolate(fault, List.of(first));
-            });
+            case 1 ->
+                cluster.inBackground(() -> {
+                    cluster.sleep(fault.random.nextDouble(1.5));
+                    NetworkFaults.isolate(fault, List.of(first));
+                });
             default -> {}
         }
         for (int i = 1; i < count; i++) {
@@ -34,8 +36,12 @@ final class PlatformFaults {
 
     private static Instance addOne(Injection fault) {
         Cluster cluster = fault.cluster;
-        boolean hasOldVolume = !cluster.retired.isEmpty() && cluster.retired.getFirst().disk() != Pod.NO_DISK;
-        return cluster.add(hasOldVolume ? cluster.retired.removeFirst() : cluster.newIdentity(true), cluster.revision, fault.random);
+        boolean hasOldVolume =
+                !cluster.retired.isEmpty() && cluster.retired.getFirst().disk() != Pod.NO_DISK;
+        return cluster.add(
+                hasOldVolume ? cluster.retired.removeFirst() : cluster.newIdentity(true),
+                cluster.revision,
+                fault.random);
     }
 
     /** Removes up to all members but one. Half of the time, as many return after the step's duration. */
@@ -43,7 +49,9 @@ final class PlatformFaults {
         Cluster cluster = fault.cluster;
         List<Instance> spare = new ArrayList<>(cluster.available());
         if (spare.stream().noneMatch(instance -> instance.pod().isParticipant())) return;
-        spare.remove(fault.pick(spare.stream().filter(instance -> instance.pod().isParticipant()).toList()));
+        spare.remove(fault.pick(spare.stream()
+                .filter(instance -> instance.pod().isParticipant())
+                .toList()));
         List<Instance> victims = fault.oneIn(3) ? spare : fault.someOf(spare);
         victims.forEach(cluster::claim);
         cluster.inParallel(victims, victim -> {
@@ -58,15 +66,17 @@ final class PlatformFaults {
 
     /** Stops all pods of a machine at once, while their successors start. */
     static void drain(Injection fault) {
-        fault.victim().ifPresent(chosen -> fault.cluster.inParallel(on(fault, fault.cluster.topology.machineOf(chosen)), victim -> {
-            if (!fault.cluster.claim(victim)) return;
-            fault.cluster.inBackground(() -> {
-                fault.cluster.sleep(fault.between(0.01, 5));
-                fault.cluster.replace(victim, fault.random);
-            });
-            fault.cluster.lastCalls(victim, fault.random);
-            fault.cluster.stop(victim);
-        }));
+        fault.victim()
+                .ifPresent(chosen ->
+                        fault.cluster.inParallel(on(fault, fault.cluster.topology.machineOf(chosen)), victim -> {
+                            if (!fault.cluster.claim(victim)) return;
+                            fault.cluster.inBackground(() -> {
+                                fault.cluster.sleep(fault.between(0.01, 5));
+                                fault.cluster.replace(victim, fault.random);
+                            });
+                            fault.cluster.lastCalls(victim, fault.random);
+                            fault.cluster.stop(victim);
+                        }));
     }
 
     static void loseMachine(Injection fault) {
@@ -104,12 +114,13 @@ final class PlatformFaults {
         boolean isGraceful = fault.random.nextBoolean();
         boolean keepsNames = !fault.oneIn(3);
         double spread = fault.between(0.001, 10);
-        List<Instance> half = fault.take(fault.cluster.unclaimed(), fault.cluster.unclaimed().size() / 2);
+        List<Instance> half =
+                fault.take(fault.cluster.unclaimed(), fault.cluster.unclaimed().size() / 2);
         if (!half.isEmpty() && fault.oneIn(3)) // the network comes back after the machines
-            fault.cluster.inBackground(() -> {
-                fault.cluster.sleep(fault.seconds);
-                NetworkFaults.isolate(fault.lasting(fault.random.nextDouble(5, 25)), half);
-            });
+        fault.cluster.inBackground(() -> {
+            fault.cluster.sleep(fault.seconds);
+            NetworkFaults.isolate(fault.lasting(fault.random.nextDouble(5, 25)), half);
+        });
         fault.cluster.inParallel(fault.cluster.unclaimed(), victim -> {
             Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
             if (keepsNames) ProcessFaults.restart(own, victim, isGraceful, true);
@@ -129,6 +140,8 @@ final class PlatformFaults {
     }
 
     private static List<Instance> on(Injection fault, BitSet hosts) {
-        return fault.cluster.unclaimed().stream().filter(instance -> hosts.get(instance.pod().host())).toList();
+        return fault.cluster.unclaimed().stream()
+                .filter(instance -> hosts.get(instance.pod().host()))
+                .toList();
     }
 }

@@ -59,12 +59,15 @@ final class ProcessFaults {
         Cluster cluster = fault.cluster;
         Set<List<Object>> seen = new HashSet<>();
         int next = 0;
-        for (double start = cluster.history.now(); cluster.history.now() < start + MAX_WAIT_SECONDS; cluster.sleep(0.02)) {
+        for (double start = cluster.history.now();
+                cluster.history.now() < start + MAX_WAIT_SECONDS;
+                cluster.sleep(0.02)) {
             List<Event<?>> events = cluster.history.events();
             List<Instance> candidates = new ArrayList<>();
             for (; next < events.size(); next++) {
                 Event<?> event = events.get(next);
-                if (seen.add(List.of(event.instance(), event.fact().getClass())) && event.at() > start) candidates.add(event.instance());
+                if (seen.add(List.of(event.instance(), event.fact().getClass())) && event.at() > start)
+                    candidates.add(event.instance());
             }
             candidates.retainAll(cluster.available());
             if (candidates.isEmpty() || !fault.oneIn(3)) continue;
@@ -103,28 +106,35 @@ final class ProcessFaults {
         double spread = fault.between(0.01, 8);
         boolean keepsNames = !fault.oneIn(3);
         boolean isMixed = fault.random.nextBoolean();
-        fault.cluster.inParallel(side.size() < candidates.size() ? side : fault.take(candidates, fault.random.nextInt(2, candidates.size() + 3)), victim -> {
-            fault.cluster.sleep(fault.random.nextDouble(spread));
-            Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
-            boolean isGraceful = isMixed && fault.random.nextBoolean();
-            if (keepsNames != (isMixed && fault.oneIn(3))) {
-                Instance next = restart(own, victim, isGraceful, true);
-                if (next == victim || !isMixed || fault.random.nextBoolean()) return;
-                fault.cluster.sleep(fault.between(0.1, 4)); // and is ended again, before the cluster has recovered
-                restart(own, next, fault.random.nextBoolean(), true);
-            } else replace(own, victim, isGraceful);
-        });
+        fault.cluster.inParallel(
+                side.size() < candidates.size()
+                        ? side
+                        : fault.take(candidates, fault.random.nextInt(2, candidates.size() + 3)),
+                victim -> {
+                    fault.cluster.sleep(fault.random.nextDouble(spread));
+                    Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
+                    boolean isGraceful = isMixed && fault.random.nextBoolean();
+                    if (keepsNames != (isMixed && fault.oneIn(3))) {
+                        Instance next = restart(own, victim, isGraceful, true);
+                        if (next == victim || !isMixed || fault.random.nextBoolean()) return;
+                        fault.cluster.sleep(
+                                fault.between(0.1, 4)); // and is ended again, before the cluster has recovered
+                        restart(own, next, fault.random.nextBoolean(), true);
+                    } else replace(own, victim, isGraceful);
+                });
     }
 
     static void pause(Injection fault) {
         List<Instance> candidates = fault.cluster.available();
-        for (Instance victim : fault.oneIn(6) ? candidates : fault.take(fault.aim(candidates), 1)) freeze(fault, victim, false);
+        for (Instance victim : fault.oneIn(6) ? candidates : fault.take(fault.aim(candidates), 1))
+            freeze(fault, victim, false);
     }
 
     /** Stops the monotonic clock of a machine too. */
     static void suspend(Injection fault) {
         fault.victim().ifPresent(chosen -> {
-            for (Instance victim : fault.cluster.available()) if (victim.pod().machine() == chosen.pod().machine()) freeze(fault, victim, true);
+            for (Instance victim : fault.cluster.available())
+                if (victim.pod().machine() == chosen.pod().machine()) freeze(fault, victim, true);
         });
     }
 
@@ -146,6 +156,8 @@ final class ProcessFaults {
 
     /** The workloads ask whether their process is affected. */
     static void misbehave(Injection fault, Disturbance.Cause cause, String description) {
-        fault.victim().ifPresent(victim -> fault.cluster.begin(cause, Topology.hosts(List.of(victim)), "on " + victim + ", " + description, fault.seconds));
+        fault.victim()
+                .ifPresent(victim -> fault.cluster.begin(
+                        cause, Topology.hosts(List.of(victim)), "on " + victim + ", " + description, fault.seconds));
     }
 }

@@ -43,7 +43,10 @@ final class RemoteService {
 
     <T> T call(int host, boolean isWrite, Supplier<T> operation) throws IOException {
         troubles.removeIf(trouble -> trouble.until <= cluster.history.now());
-        Trouble trouble = troubles.stream().filter(any -> any.hosts.get(host)).max(Comparator.comparing(Trouble::mode)).orElse(null);
+        Trouble trouble = troubles.stream()
+                .filter(any -> any.hosts.get(host))
+                .max(Comparator.comparing(Trouble::mode))
+                .orElse(null);
         if (trouble == null) return operation.get();
         switch (trouble.mode) {
             case SLOW -> {

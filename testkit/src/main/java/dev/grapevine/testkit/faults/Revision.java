@@ -24,7 +24,8 @@ record Revision(int number, RingOptions ringOptions, boolean hasArbiter, Defect 
 
     Revision with(Defect other) {
         int size = ringOptions.expectedMembers().orElseThrow();
-        return new Revision(number, other == Defect.WRONG_RING_SIZE ? resized(10 * size) : ringOptions, hasArbiter, other);
+        return new Revision(
+                number, other == Defect.WRONG_RING_SIZE ? resized(10 * size) : ringOptions, hasArbiter, other);
     }
 
     RingOptions resized(int expectedMembers) {

@@ -32,7 +32,9 @@ final class Rollouts {
         Revision old = fault.cluster.revision;
         RingOptions options = switch (fault.random.nextInt(3)) {
             case 0 -> old.ringOptions().withLeaseTime(Duration.ofSeconds(fault.pick(List.of(2, 3, 5))));
-            case 1 -> old.resized(Math.max(1, old.ringOptions().expectedMembers().orElseThrow() + fault.pick(List.of(-1, 1, 2))));
+            case 1 ->
+                old.resized(
+                        Math.max(1, old.ringOptions().expectedMembers().orElseThrow() + fault.pick(List.of(-1, 1, 2))));
             default -> old.ringOptions();
         };
         change(fault, old.next(options, false), "a rollout changes the application's settings, to " + options);
@@ -52,7 +54,8 @@ final class Rollouts {
         cluster.cutsOffNextStart = fault.oneIn(3) ? fault.lasting(fault.seconds + 30) : null;
         Predicate<Instance> isOld = instance -> instance.pod().revision() < next.number();
         replaceAll(fault, cluster.unclaimed().stream().filter(isOld).toList());
-        cluster.await(() -> cluster.history.running().stream().noneMatch(isOld), History.NEVER); // those that other steps end
+        cluster.await(
+                () -> cluster.history.running().stream().noneMatch(isOld), History.NEVER); // those that other steps end
         cluster.end(rollout);
         cluster.isRollingOut = false;
     }
@@ -64,14 +67,17 @@ final class Rollouts {
         int surge = isInPlace || fault.random.nextBoolean() ? 1 : fault.random.nextInt(1, 7);
         double pause = fault.random.nextBoolean() ? 0 : Math.min(30, fault.seconds / Math.max(1, old.size()));
         for (int first = 0; first < old.size(); first += surge) {
-            cluster.inParallel(old.subList(first, Math.min(first + surge, old.size())), instance -> replace(fault, instance, isInPlace));
+            cluster.inParallel(
+                    old.subList(first, Math.min(first + surge, old.size())),
+                    instance -> replace(fault, instance, isInPlace));
             cluster.sleep(pause);
         }
     }
 
     static Instance replace(Injection fault, Instance old, boolean isInPlace) {
         Cluster cluster = fault.cluster;
-        if (isInPlace) return awaitReady(cluster, ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true));
+        if (isInPlace)
+            return awaitReady(cluster, ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true));
         if (!cluster.claim(old)) return old;
         Instance fresh = awaitReady(cluster, cluster.replace(old, fault.random));
         cluster.lastCalls(old, fault.random);
@@ -99,7 +105,8 @@ final class Rollouts {
     }
 
     static void rollOutDefect(Injection fault) {
-        List<Revision.Defect> defects = new ArrayList<>(List.of(Revision.Defect.WRONG_KEY, Revision.Defect.BLOCKED_PORT, Revision.Defect.WRONG_RING_SIZE));
+        List<Revision.Defect> defects = new ArrayList<>(
+                List.of(Revision.Defect.WRONG_KEY, Revision.Defect.BLOCKED_PORT, Revision.Defect.WRONG_RING_SIZE));
         if (fault.cluster.revision.hasArbiter()) defects.add(Revision.Defect.OTHER_ARBITER);
         tryDefect(fault, fault.pick(defects));
     }

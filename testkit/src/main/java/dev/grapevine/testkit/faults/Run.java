@@ -91,7 +91,11 @@ public final class Run {
     public void perform() {
         Setup setup = plan.setup();
         try (cluster) {
-            Pacer load = new Pacer(cluster, STEP_INTERVAL * (setup.has(Option.LIGHT_LOAD) ? 8 : 1), setup.has(Option.ENDLESS_LOAD) ? 0.01 : 0.05, this::step);
+            Pacer load = new Pacer(
+                    cluster,
+                    STEP_INTERVAL * (setup.has(Option.LIGHT_LOAD) ? 8 : 1),
+                    setup.has(Option.ENDLESS_LOAD) ? 0.01 : 0.05,
+                    this::step);
             Pacer samples = new Pacer(cluster, SAMPLE_INTERVAL, 0.02, this::sample);
             cluster.onChange = () -> {
                 load.onChange();
@@ -180,14 +184,19 @@ public final class Run {
 
     private void disconnect(Instance one, Instance other) {
         cluster.simulated.disconnect(cluster.index(one), cluster.index(other));
-        cluster.begin(Disturbance.Cause.NETWORK, Topology.all(), one + " and " + other + " lose the path between them for good", 0);
+        cluster.begin(
+                Disturbance.Cause.NETWORK,
+                Topology.all(),
+                one + " and " + other + " lose the path between them for good",
+                0);
         one.record(new Disconnected(other.name()));
         other.record(new Disconnected(one.name()));
         settle();
     }
 
     private static boolean hasPassingAlarm(Instance instance) {
-        return instance.node().health().reasons().stream().anyMatch(reason -> reason.feature() != NodeHealth.Feature.NETWORK);
+        return instance.node().health().reasons().stream()
+                .anyMatch(reason -> reason.feature() != NodeHealth.Feature.NETWORK);
     }
 
     private void age() {
@@ -213,17 +222,20 @@ public final class Run {
     private void measure(boolean isLastNight) {
         cluster.sleep(NIGHT);
         Map<Instance, Long> before = new LinkedHashMap<>();
-        for (Instance instance : history.running()) before.put(instance, cluster.host(instance).traffic().bytesSent());
+        for (Instance instance : history.running())
+            before.put(instance, cluster.host(instance).traffic().bytesSent());
         cluster.sleep(MEASUREMENT);
         before.forEach((instance, bytes) -> {
             Host host = cluster.host(instance);
             long heapBytes = Grapevine.class.getModule().isNamed() ? 0 : Footprint.of(SimulatedTls.unwrap(host));
-            instance.record(new Lifecycle.Idle(isLastNight, heapBytes, (long) ((host.traffic().bytesSent() - bytes) / MEASUREMENT)));
+            instance.record(new Lifecycle.Idle(
+                    isLastNight, heapBytes, (long) ((host.traffic().bytesSent() - bytes) / MEASUREMENT)));
         });
     }
 
     private void step() {
-        List<Instance> awake = history.running().stream().filter(Instance::isAwake).toList();
+        List<Instance> awake =
+                history.running().stream().filter(Instance::isAwake).toList();
         if (awake.isEmpty()) return;
         if (isLoaded) for (Workload workload : workloads) step(workload, awake);
         if (plan.setup().has(Option.ENDLESS_LOAD)) step(endlessLoad, awake);

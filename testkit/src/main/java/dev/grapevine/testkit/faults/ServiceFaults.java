@@ -17,7 +17,10 @@ final class ServiceFaults {
     private static final double MAX_CALL_SECONDS = 4.5;
 
     private static final List<RemoteService.Mode> FAILURES = List.of(
-            RemoteService.Mode.REFUSES, RemoteService.Mode.LOSES_REPLIES, RemoteService.Mode.HANGS, RemoteService.Mode.APPLIES_LATE);
+            RemoteService.Mode.REFUSES,
+            RemoteService.Mode.LOSES_REPLIES,
+            RemoteService.Mode.HANGS,
+            RemoteService.Mode.APPLIES_LATE);
 
     private ServiceFaults() {}
 
@@ -25,8 +28,11 @@ final class ServiceFaults {
         double write = fault.random.nextDouble(MAX_CALL_SECONDS);
         double read = fault.random.nextBoolean() ? 0.002 : fault.random.nextDouble(write + 0.001);
         fault.cluster.platform.arbiter.add(trouble(fault, Topology.all(), RemoteService.Mode.SLOW, read, write));
-        fault.cluster.begin(Cause.SLOW_ARBITER, Topology.all(),
-                String.format(Locale.ROOT, "the arbiter takes %.3f s for a read and %.3f s for a write", read, write), fault.seconds);
+        fault.cluster.begin(
+                Cause.SLOW_ARBITER,
+                Topology.all(),
+                String.format(Locale.ROOT, "the arbiter takes %.3f s for a read and %.3f s for a write", read, write),
+                fault.seconds);
     }
 
     static void failArbiter(Injection fault) {
@@ -38,13 +44,17 @@ final class ServiceFaults {
     private static void failArbiter(Injection fault, BitSet hosts, String who) {
         RemoteService.Mode mode = fault.pick(FAILURES);
         fault.cluster.platform.arbiter.add(trouble(fault, hosts, mode, 0, 0));
-        fault.cluster.begin(Cause.ARBITER_OUTAGE, hosts, "the arbiter " + Plan.label(mode) + " for " + who, fault.seconds);
+        fault.cluster.begin(
+                Cause.ARBITER_OUTAGE, hosts, "the arbiter " + Plan.label(mode) + " for " + who, fault.seconds);
     }
 
     static void failSeeds(Injection fault) {
-        RemoteService.Mode mode = fault.pick(List.of(RemoteService.Mode.SLOW, RemoteService.Mode.REFUSES, RemoteService.Mode.HANGS));
-        fault.cluster.platform.seeds.add(trouble(fault, Topology.all(), mode, fault.random.nextDouble(2 * MAX_CALL_SECONDS), 0));
-        fault.cluster.begin(Cause.SEEDS_OUTAGE, Topology.all(), "the seed provider is " + Plan.label(mode), fault.seconds);
+        RemoteService.Mode mode =
+                fault.pick(List.of(RemoteService.Mode.SLOW, RemoteService.Mode.REFUSES, RemoteService.Mode.HANGS));
+        fault.cluster.platform.seeds.add(
+                trouble(fault, Topology.all(), mode, fault.random.nextDouble(2 * MAX_CALL_SECONDS), 0));
+        fault.cluster.begin(
+                Cause.SEEDS_OUTAGE, Topology.all(), "the seed provider is " + Plan.label(mode), fault.seconds);
     }
 
     /** Lets one side of a partition lose the platform too. An operator may force-delete its pods, which run on. */
@@ -59,31 +69,46 @@ final class ServiceFaults {
         double delay = fault.random.nextDouble() * Math.min(fault.seconds, 30);
         cluster.inBackground(() -> {
             cluster.sleep(delay);
-            cluster.begin(Cause.UNLISTED_PODS, side, "the pods of " + who + " are force-deleted", fault.seconds - delay);
+            cluster.begin(
+                    Cause.UNLISTED_PODS, side, "the pods of " + who + " are force-deleted", fault.seconds - delay);
         });
     }
 
     /** Lists pods that never start, as with a wrong image name. */
     static void listStuckPods(Injection fault) {
         Cluster cluster = fault.cluster;
-        List<Address> addresses = Stream.generate(() -> cluster.newAddresses(cluster.topology.stack(1)).getFirst())
+        List<Address> addresses = Stream.generate(
+                        () -> cluster.newAddresses(cluster.topology.stack(1)).getFirst())
                 .limit(fault.random.nextInt(1, 4))
                 .toList();
         cluster.platform.stuck.addAll(addresses);
-        fault.disturb(Cause.STUCK_PODS, new BitSet(), addresses.size() + " pods are listed, but never start", () -> cluster.platform.stuck.removeAll(addresses));
+        fault.disturb(
+                Cause.STUCK_PODS,
+                new BitSet(),
+                addresses.size() + " pods are listed, but never start",
+                () -> cluster.platform.stuck.removeAll(addresses));
     }
 
     static void fillDisk(Injection fault) {
-        fault.victim().ifPresent(victim -> fault.disturb(Cause.DISK, Topology.hosts(List.of(victim)),
-                "the disk of " + victim + " is full", fault.cluster.simulated.fillDisk(fault.cluster.index(victim))::heal));
+        fault.victim()
+                .ifPresent(victim -> fault.disturb(
+                        Cause.DISK,
+                        Topology.hosts(List.of(victim)),
+                        "the disk of " + victim + " is full",
+                        fault.cluster.simulated.fillDisk(fault.cluster.index(victim))::heal));
     }
 
     static void slowDisk(Injection fault) {
         fault.victim().ifPresent(victim -> {
             double seconds = Math.min(fault.seconds, fault.between(0.01, 30));
-            Fault slow = fault.cluster.simulated.slowDisk(fault.cluster.index(victim), Cluster.duration(seconds + 0.001));
+            Fault slow =
+                    fault.cluster.simulated.slowDisk(fault.cluster.index(victim), Cluster.duration(seconds + 0.001));
             fault.cluster.after(fault.seconds, slow::heal);
-            fault.cluster.begin(Cause.DISK, victim, String.format(Locale.ROOT, "takes %.3f s for an fsync", seconds), fault.seconds + seconds);
+            fault.cluster.begin(
+                    Cause.DISK,
+                    victim,
+                    String.format(Locale.ROOT, "takes %.3f s for an fsync", seconds),
+                    fault.seconds + seconds);
         });
     }
 
@@ -91,12 +116,16 @@ final class ServiceFaults {
         fault.victim().ifPresent(victim -> {
             int index = fault.cluster.index(victim);
             fault.cluster.simulated.issueCertificate(index, Duration.ofSeconds(1));
-            fault.disturb(Cause.CREDENTIALS, Topology.hosts(List.of(victim)), "the certificate of " + victim + " expires",
+            fault.disturb(
+                    Cause.CREDENTIALS,
+                    Topology.hosts(List.of(victim)),
+                    "the certificate of " + victim + " expires",
                     () -> fault.cluster.simulated.issueCertificate(index, Duration.ofDays(365)));
         });
     }
 
-    private static RemoteService.Trouble trouble(Injection fault, BitSet hosts, RemoteService.Mode mode, double read, double write) {
+    private static RemoteService.Trouble trouble(
+            Injection fault, BitSet hosts, RemoteService.Mode mode, double read, double write) {
         return new RemoteService.Trouble(hosts, fault.cluster.history.now() + fault.seconds, mode, read, write);
     }
 }

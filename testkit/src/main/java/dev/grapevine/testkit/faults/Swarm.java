@@ -28,7 +28,8 @@ import java.util.stream.Stream;
  * @param members the size of every cluster; 0 for random sizes
  * @param faults the number of faults in every history; 0 for random numbers
  */
-public record Swarm(List<String> workloads, List<String> required, Set<String> only, Set<String> without, int members, int faults) {
+public record Swarm(
+        List<String> workloads, List<String> required, Set<String> only, Set<String> without, int members, int faults) {
     /** Stands for all shrunk limits in {@code only} and {@code without}. */
     public static final String LIMITS = "limits";
 
@@ -36,21 +37,43 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
 
     /** A service as the guide to Kubernetes sets it up, and what happens to it there in an ordinary year. */
     private static final List<Enum<?>> POD_LIFE_PARTS = List.of(
-            Option.KUBERNETES, Option.ARBITER, Option.THREE_VOTERS, Option.ZONES, Option.SHARED_MACHINES, Option.NEW_ADDRESSES,
-            Option.ENCRYPTION_KEY, Option.LIGHT_LOAD, Option.QUIET_NIGHTS,
-            FaultKind.ROLLOUT, FaultKind.BAD_ROLLOUT, FaultKind.SCALE_OUT, FaultKind.SCALE_IN, FaultKind.DRAIN, FaultKind.MACHINE_LOSS,
-            FaultKind.ZONE_OUTAGE, FaultKind.RESTART, FaultKind.MASS_CRASH, FaultKind.CRASH_LOOP, FaultKind.REPEATED_PAUSES,
-            FaultKind.PARTITION, FaultKind.ARBITER_OUTAGE, FaultKind.SEEDS_OUTAGE, FaultKind.FULL_STOP);
+            Option.KUBERNETES,
+            Option.ARBITER,
+            Option.THREE_VOTERS,
+            Option.ZONES,
+            Option.SHARED_MACHINES,
+            Option.NEW_ADDRESSES,
+            Option.ENCRYPTION_KEY,
+            Option.LIGHT_LOAD,
+            Option.QUIET_NIGHTS,
+            FaultKind.ROLLOUT,
+            FaultKind.BAD_ROLLOUT,
+            FaultKind.SCALE_OUT,
+            FaultKind.SCALE_IN,
+            FaultKind.DRAIN,
+            FaultKind.MACHINE_LOSS,
+            FaultKind.ZONE_OUTAGE,
+            FaultKind.RESTART,
+            FaultKind.MASS_CRASH,
+            FaultKind.CRASH_LOOP,
+            FaultKind.REPEATED_PAUSES,
+            FaultKind.PARTITION,
+            FaultKind.ARBITER_OUTAGE,
+            FaultKind.SEEDS_OUTAGE,
+            FaultKind.FULL_STOP);
 
     private static final double DAY = 86_400;
 
     /** Their state stays the same size, so that growth is a leak. */
-    private static final Set<String> BOUNDED = Set.of("registers", "rings", "rpc", "locks", "jobs", "rate-limits", "services");
+    private static final Set<String> BOUNDED =
+            Set.of("registers", "rings", "rpc", "locks", "jobs", "rate-limits", "services");
 
     /** Returns the names of the options, faults and presets that a history can have. */
     public static Map<String, List<String>> parts() {
         Map<String, List<String>> parts = new LinkedHashMap<>();
-        parts.put("options", Stream.concat(options().map(Plan::label), Stream.of(LIMITS)).toList());
+        parts.put(
+                "options",
+                Stream.concat(options().map(Plan::label), Stream.of(LIMITS)).toList());
         parts.put("faults", kinds().map(Plan::label).toList());
         parts.put("presets", List.of(POD_LIFE));
         return parts;
@@ -59,7 +82,8 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     /** Returns the parts that a name stands for. */
     public static List<String> expand(String name) {
         if (!name.equals(POD_LIFE)) return List.of(name);
-        return Stream.concat(BOUNDED.stream(), POD_LIFE_PARTS.stream().map(Plan::label)).toList();
+        return Stream.concat(BOUNDED.stream(), POD_LIFE_PARTS.stream().map(Plan::label))
+                .toList();
     }
 
     private static Stream<Option> options() {
@@ -77,7 +101,8 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         double longest = longestFault(empty.random("longest fault"));
         Set<Option> options = drawOptions(empty, focus);
         int size = members > 0 ? members : drawMembers(empty.random("members"), longest, options);
-        Setup setup = new Setup(seed, size, drawWorkloads(empty, focus, options), options, drawLimits(empty, focus, options));
+        Setup setup =
+                new Setup(seed, size, drawWorkloads(empty, focus, options), options, drawLimits(empty, focus, options));
         return new Plan(setup, drawSteps(setup, focus, longest));
     }
 
@@ -107,11 +132,14 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     private List<String> drawWorkloads(Setup seeded, Focus focus, Set<Option> options) {
         List<String> chosen = new ArrayList<>(required);
         if (Stream.concat(workloads.stream(), required.stream()).anyMatch(only::contains)) {
-            chosen.addAll(workloads.stream().filter(name -> only.contains(name) && !without.contains(name)).toList());
+            chosen.addAll(workloads.stream()
+                    .filter(name -> only.contains(name) && !without.contains(name))
+                    .toList());
             return chosen;
         }
         List<String> allowed = new ArrayList<>(workloads);
-        allowed.removeIf(name -> without.contains(name) || options.contains(Option.QUIET_NIGHTS) && !BOUNDED.contains(name));
+        allowed.removeIf(
+                name -> without.contains(name) || options.contains(Option.QUIET_NIGHTS) && !BOUNDED.contains(name));
         RandomGenerator random = seeded.random("workloads");
         for (String name : allowed) if (random.nextDouble() < focus.probability(name)) chosen.add(name);
         if (chosen.isEmpty() && !allowed.isEmpty()) chosen.add(allowed.get(random.nextInt(allowed.size())));
@@ -122,8 +150,11 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     private Set<Option> drawOptions(Setup seeded, Focus focus) {
         boolean isGiven = options().map(Plan::label).anyMatch(only::contains);
         Set<Option> chosen = EnumSet.noneOf(Option.class);
-        options().filter(option -> !without.contains(Plan.label(option)))
-                .filter(option -> isGiven ? only.contains(Plan.label(option)) : seeded.random(option.name()).nextDouble() < focus.probability(option))
+        options()
+                .filter(option -> !without.contains(Plan.label(option)))
+                .filter(option -> isGiven
+                        ? only.contains(Plan.label(option))
+                        : seeded.random(option.name()).nextDouble() < focus.probability(option))
                 .forEach(chosen::add);
         return withoutConflicts(chosen);
     }
@@ -137,11 +168,21 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         };
         options.remove(Option.REAL_PROCESSES);
         if (!options.contains(Option.ARBITER)) options.remove(Option.ARBITER_REQUIRED);
-        if (!options.contains(Option.KUBERNETES)) options.remove(Option.QUIET_NIGHTS); // or the dead stay listed for days
-        excludes.accept(Option.QUIET_NIGHTS, List.of(Option.ENDLESS_LOAD, Option.LARGE_STATE, Option.LARGE_VALUES, Option.BURSTS));
+        if (!options.contains(Option.KUBERNETES))
+            options.remove(Option.QUIET_NIGHTS); // or the dead stay listed for days
+        excludes.accept(
+                Option.QUIET_NIGHTS,
+                List.of(Option.ENDLESS_LOAD, Option.LARGE_STATE, Option.LARGE_VALUES, Option.BURSTS));
         excludes.accept(Option.KUBERNETES, List.of(Option.DATABASE_SEEDS, Option.FOREIGN_PODS));
         excludes.accept(Option.DATABASE_SEEDS, List.of(Option.FOREIGN_PODS));
-        excludes.accept(Option.TLS, List.of(Option.ENCRYPTION_KEY, Option.FOREIGN_PODS, Option.TCP_DROPPED, Option.TCP_REJECTED, Option.DISCONNECTED_PAIR));
+        excludes.accept(
+                Option.TLS,
+                List.of(
+                        Option.ENCRYPTION_KEY,
+                        Option.FOREIGN_PODS,
+                        Option.TCP_DROPPED,
+                        Option.TCP_REJECTED,
+                        Option.DISCONNECTED_PAIR));
         excludes.accept(Option.LARGE_STATE, List.of(Option.SLOW_REPLICATION, Option.TCP_DROPPED, Option.TCP_REJECTED));
         // Some path must remain.
         excludes.accept(Option.TCP_ONLY, List.of(Option.TCP_DROPPED, Option.TCP_REJECTED));
@@ -176,8 +217,11 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
         for (double rest = 0, limit = longest; left > 0; limit = Math.min(limit, 150)) {
             FaultKind kind = kinds.get(random.nextInt(kinds.size()));
             boolean hibernates = kind == FaultKind.FULL_STOP && random.nextInt(4) == 0; // free, if nothing else runs
-            double seconds = limit > 45 && random.nextInt(3) > 0 || limit > 150 ? random.nextDouble(0.3, 1) * limit : shortFault(random);
-            if (kind == FaultKind.PARTITION || kind == FaultKind.SHIFTING_PARTITION) seconds += 6; // so that the sides notice it
+            double seconds = limit > 45 && random.nextInt(3) > 0 || limit > 150
+                    ? random.nextDouble(0.3, 1) * limit
+                    : shortFault(random);
+            if (kind == FaultKind.PARTITION || kind == FaultKind.SHIFTING_PARTITION)
+                seconds += 6; // so that the sides notice it
             seconds = hibernates ? logUniform(random, 60, 4 * DAY) : seconds + kind.incubation();
             if (settles || hibernates) steps.add(new Step(FaultKind.SETTLE, 0, 0, 0));
             double after = random.nextInt(4) == 0 ? logUniform(random, 0.001, 1) : random.nextDouble(8);
@@ -185,7 +229,10 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
             steps.add(new Step(kind, after + (settles || hibernates ? 0 : rest), seconds, steps.size() + 1));
             int others = hibernates ? 0 : Math.min(left - 1, random.nextInt(kind.incubation() > 0 ? 1 : 0, 5));
             double span = hibernates ? 0 : seconds - kind.incubation();
-            double[] times = DoubleStream.generate(() -> momentOf(span, random)).limit(others).sorted().toArray();
+            double[] times = DoubleStream.generate(() -> momentOf(span, random))
+                    .limit(others)
+                    .sorted()
+                    .toArray();
             for (int i = 0; i < others; i++) {
                 FaultKind other = kinds.get(random.nextInt(kinds.size()));
                 double lasts = switch (random.nextInt(4)) {
@@ -193,7 +240,8 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
                     case 1 -> shortFault(random);
                     default -> logUniform(random, 0.05, 10);
                 };
-                steps.add(new Step(other, times[i] - (i == 0 ? 0 : times[i - 1]), lasts + other.incubation(), steps.size() + 1));
+                steps.add(new Step(
+                        other, times[i] - (i == 0 ? 0 : times[i - 1]), lasts + other.incubation(), steps.size() + 1));
             }
             left -= 1 + others;
             rest = Math.max(0, span - (others == 0 ? 0 : times[others - 1]));
@@ -223,9 +271,12 @@ public record Swarm(List<String> workloads, List<String> required, Set<String> o
     }
 
     private List<FaultKind> drawKinds(Setup setup, Focus focus, RandomGenerator random) {
-        List<FaultKind> possible = kinds().filter(kind -> kind.fits(setup) && !without.contains(Plan.label(kind))).toList();
+        List<FaultKind> possible = kinds().filter(kind -> kind.fits(setup) && !without.contains(Plan.label(kind)))
+                .toList();
         if (kinds().map(Plan::label).anyMatch(only::contains))
-            return possible.stream().filter(kind -> only.contains(Plan.label(kind))).toList();
+            return possible.stream()
+                    .filter(kind -> only.contains(Plan.label(kind)))
+                    .toList();
         List<FaultKind> urn = new ArrayList<>();
         for (FaultKind kind : possible) urn.addAll(Collections.nCopies(focus.weight(kind), kind));
         Collections.shuffle(urn, random);

@@ -28,7 +28,10 @@ final class Topology {
         zones = setup.has(Option.ZONES) ? someZones : 0;
         someLackAZone = random.nextInt(4) == 0;
         List<List<IpStack>> withIpv6 = List.of( // any two hosts share a family
-                List.of(IpStack.IPV6), List.of(IpStack.DUAL), List.of(IpStack.DUAL, IpStack.IPV6), List.of(IpStack.IPV4, IpStack.DUAL));
+                List.of(IpStack.IPV6),
+                List.of(IpStack.DUAL),
+                List.of(IpStack.DUAL, IpStack.IPV6),
+                List.of(IpStack.IPV4, IpStack.DUAL));
         stacks = setup.has(Option.IPV6) ? withIpv6.get(random.nextInt(withIpv6.size())) : List.of(IpStack.IPV4);
     }
 

@@ -55,7 +55,10 @@ final class Claims {
     }
 
     Claim add(Instance instance, String resource, Lease lease) {
-        return add(instance, resource, () -> lease.isHeld() ? OptionalLong.of(lease.fencingToken()) : OptionalLong.empty());
+        return add(
+                instance,
+                resource,
+                () -> lease.isHeld() ? OptionalLong.of(lease.fencingToken()) : OptionalLong.empty());
     }
 
     /** Records the end of a claim, without asking whether it still held. */
@@ -71,7 +74,8 @@ final class Claims {
     private void sample(Claim claim) {
         boolean isReal = claim.instance.history().setup().has(Option.REAL_PROCESSES);
         if (!ask(claim, isReal)) return;
-        for (Claim other : claims) if (other != claim && other.recorded.isPresent() && other.resource.equals(claim.resource)) ask(other, true);
+        for (Claim other : claims)
+            if (other != claim && other.recorded.isPresent() && other.resource.equals(claim.resource)) ask(other, true);
     }
 
     /** Returns whether the claim holds, and did not before. A frozen process holds nothing. */
@@ -80,11 +84,13 @@ final class Claims {
         if (!instance.isRunning() || instance.isFrozen()) return false;
         double since = instance.history().now();
         OptionalLong token = claim.token.get();
-        boolean isNew = !token.equals(claim.recorded) || claim.freezes != instance.freezes().size();
+        boolean isNew = !token.equals(claim.recorded)
+                || claim.freezes != instance.freezes().size();
         if (!token.equals(claim.recorded)) release(claim);
         claim.recorded = token;
         claim.freezes = instance.freezes().size();
-        if (token.isPresent() && (isNew || recordsAgain)) instance.record(new Holds(claim.resource, token.getAsLong(), since));
+        if (token.isPresent() && (isNew || recordsAgain))
+            instance.record(new Holds(claim.resource, token.getAsLong(), since));
         return isNew && token.isPresent();
     }
 

@@ -18,14 +18,16 @@ final class ColdStarts {
 
     /** Returns whether a process became ready by a cold start after this time. */
     static boolean happenedAfter(History history, double from) {
-        return history.events(Lifecycle.Ready.class).stream().anyMatch(ready -> ready.at() >= from && isCold(history, ready));
+        return history.events(Lifecycle.Ready.class).stream()
+                .anyMatch(ready -> ready.at() >= from && isCold(history, ready));
     }
 
     /** Returns whether members that started cold may have vouched for others at some time of a period. */
     static boolean affected(History history, double from, double to) {
         double since = history.lastHealthy(from);
         return history.events(Lifecycle.Ready.class).stream()
-                .anyMatch(ready -> ready.at() >= since && ready.at() <= to && isCold(history, ready) && !isFirst(history, ready));
+                .anyMatch(ready ->
+                        ready.at() >= since && ready.at() <= to && isCold(history, ready) && !isFirst(history, ready));
     }
 
     private static boolean isFirst(History history, Event<Lifecycle.Ready> ready) {
@@ -39,7 +41,9 @@ final class ColdStarts {
                 .filter(other -> other != self && other.startedAt() <= at && other.stoppedAt() >= at)
                 .toList();
         if (others.stream().noneMatch(other -> other.readyAt() < at)) return true;
-        List<Instance> peers = others.stream().filter(other -> ready.fact().peers().contains(other.name())).toList();
+        List<Instance> peers = others.stream()
+                .filter(other -> ready.fact().peers().contains(other.name()))
+                .toList();
         if (peers.stream().anyMatch(peer -> peer.readyAt() < at)) return false;
         double since = peers.stream().mapToDouble(Instance::startedAt).reduce(self.startedAt(), Math::min);
         return history.setup().hasSeedProvider()
@@ -49,7 +53,8 @@ final class ColdStarts {
 
     /** Returns whether a member has reported that it dropped state which was older than the history of its peers. */
     static boolean wasSetAside(History history) {
-        return history.events(MemberWorkload.Alarms.class).stream().anyMatch(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE));
+        return history.events(MemberWorkload.Alarms.class).stream()
+                .anyMatch(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE));
     }
 
     static boolean excusesSetAside(History history, Checks checks) {

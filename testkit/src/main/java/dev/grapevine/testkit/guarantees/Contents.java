@@ -16,7 +16,9 @@ record Contents(String collection, Map<String, String> entries) {
     }
 
     static List<Event<Contents>> of(History history, String collection) {
-        return Values.finalReads(history, Contents.class).stream().filter(read -> read.fact().collection.equals(collection)).toList();
+        return Values.finalReads(history, Contents.class).stream()
+                .filter(read -> read.fact().collection.equals(collection))
+                .toList();
     }
 
     String get(String key) {

@@ -37,49 +37,76 @@ final class CounterInvariants {
         int next = 0;
         for (Event<Counted> read : history.events(Counted.class)) {
             for (; next < counts.size() && counts.get(next).invokedAt() <= read.at(); next++)
-                invoked.merge(counts.get(next).operation().counter(), Math.abs(counts.get(next).operation().delta()), Long::sum);
+                invoked.merge(
+                        counts.get(next).operation().counter(),
+                        Math.abs(counts.get(next).operation().delta()),
+                        Long::sum);
             String counter = read.fact().counter();
             long value = Math.abs(read.fact().value());
             long all = invoked.getOrDefault(counter, 0L);
-            checks.require(counter.equals(CounterWorkload.TOTAL) ? value <= all : (value & ~all) == 0, read.at(), counter,
-                    () -> counter + " is " + read.fact().value() + " on " + read.instance() + ", which no choice of its changes gives");
+            checks.require(
+                    counter.equals(CounterWorkload.TOTAL) ? value <= all : (value & ~all) == 0,
+                    read.at(),
+                    counter,
+                    () -> counter + " is " + read.fact().value() + " on " + read.instance()
+                            + ", which no choice of its changes gives");
         }
     }
 
     private static void countedOnce(History history, Checks checks) {
         Map<String, Long> required = new TreeMap<>();
         BiConsumer<String, Long> require = (counter, bits) -> required.merge(counter, Math.abs(bits), (a, b) -> a | b);
-        for (Call<Count> count : Values.ofSurvivors(history, Count.class)) require.accept(count.operation().counter(), count.operation().delta());
+        for (Call<Count> count : Values.ofSurvivors(history, Count.class))
+            require.accept(count.operation().counter(), count.operation().delta());
         for (Event<Counted> read : history.events(Counted.class))
-            if (read.instance().isRunning()) require.accept(read.fact().counter(), read.fact().value());
+            if (read.instance().isRunning())
+                require.accept(read.fact().counter(), read.fact().value());
         for (Event<Common> common : history.events(Common.class))
-            if (!ColdStarts.happenedAfter(history, common.at())) require.accept(common.fact().counter(), common.fact().bits());
+            if (!ColdStarts.happenedAfter(history, common.at()))
+                require.accept(common.fact().counter(), common.fact().bits());
         required.remove(CounterWorkload.TOTAL);
         List<Call<Count>> counts = history.calls(Count.class);
         for (Call<Delete> delete : history.calls(Delete.class))
             for (Call<Count> count : counts)
-                if (count.operation().counter().equals(delete.operation().counter()) && !follows(history, count, delete))
-                    required.computeIfPresent(count.operation().counter(), (counter, bits) -> bits & ~count.operation().delta());
+                if (count.operation().counter().equals(delete.operation().counter())
+                        && !follows(history, count, delete))
+                    required.computeIfPresent(
+                            count.operation().counter(),
+                            (counter, bits) -> bits & ~count.operation().delta());
         long total = requiredTotal(history, counts);
         for (Event<Contents> end : Contents.of(history, CounterWorkload.COUNTERS)) {
             required.forEach((counter, bits) -> {
                 long lacking = bits & ~Math.abs(value(end, counter));
-                checks.require(lacking == 0 || ColdStarts.excusesSetAside(history, checks), end.at(), counter,
+                checks.require(
+                        lacking == 0 || ColdStarts.excusesSetAside(history, checks),
+                        end.at(),
+                        counter,
                         () -> "on " + end.instance() + ", " + counter + " lacks changes that sum to " + lacking);
             });
-            checks.require(value(end, CounterWorkload.TOTAL) >= total || ColdStarts.excusesSetAside(history, checks), end.at(), CounterWorkload.TOTAL,
-                    () -> "on " + end.instance() + ", the total is " + value(end, CounterWorkload.TOTAL) + " instead of at least " + total);
+            checks.require(
+                    value(end, CounterWorkload.TOTAL) >= total || ColdStarts.excusesSetAside(history, checks),
+                    end.at(),
+                    CounterWorkload.TOTAL,
+                    () -> "on " + end.instance() + ", the total is " + value(end, CounterWorkload.TOTAL)
+                            + " instead of at least " + total);
         }
     }
 
     /** What a survivor has read, plus what survivors added later; or everything, if all that left have handed over. */
     private static long requiredTotal(History history, List<Call<Count>> counts) {
-        List<Call<Count>> acknowledged = counts.stream().filter(count -> count.succeeded() && count.operation().counter().equals(CounterWorkload.TOTAL)).toList();
+        List<Call<Count>> acknowledged = counts.stream()
+                .filter(count ->
+                        count.succeeded() && count.operation().counter().equals(CounterWorkload.TOTAL))
+                .toList();
         boolean isNothingLost = !history.had(0, history.now(), Cause.CRASH)
-                && history.events(Lifecycle.Left.class).stream().allMatch(left -> left.fact().unconfirmed().isEmpty())
+                && history.events(Lifecycle.Left.class).stream()
+                        .allMatch(left -> left.fact().unconfirmed().isEmpty())
                 && !ColdStarts.affected(history, 0, history.now());
         if (isNothingLost) return acknowledged.size();
-        double[] kept = acknowledged.stream().filter(count -> count.caller().isRunning()).mapToDouble(Call::invokedAt).toArray();
+        double[] kept = acknowledged.stream()
+                .filter(count -> count.caller().isRunning())
+                .mapToDouble(Call::invokedAt)
+                .toArray();
         long total = kept.length;
         int earlier = 0;
         for (Event<Counted> read : history.events(Counted.class)) {
@@ -99,7 +126,10 @@ final class CounterInvariants {
         if (count.caller() == delete.caller()) return count.invokedAt() > delete.endedAt();
         double since = count.invokedAt() - SPREAD_SECONDS * history.setup().slowness();
         boolean isFast = history.setup().limits().isEmpty() && !history.setup().has(Option.SLOW_REPLICATION);
-        return isFast && since > delete.endedAt() && delete.caller().isRunning() && history.isHealthy(since, count.invokedAt());
+        return isFast
+                && since > delete.endedAt()
+                && delete.caller().isRunning()
+                && history.isHealthy(since, count.invokedAt());
     }
 
     private static void deletedCountsStayDeleted(History history, Checks checks) {
@@ -107,7 +137,10 @@ final class CounterInvariants {
             for (Event<Contents> end : Contents.of(history, CounterWorkload.COUNTERS)) {
                 String counter = delete.operation().counter();
                 long revived = delete.operation().value() & value(end, counter);
-                checks.require(revived == 0 || ColdStarts.excusesSetAside(history, checks), delete.invokedAt(), counter,
+                checks.require(
+                        revived == 0 || ColdStarts.excusesSetAside(history, checks),
+                        delete.invokedAt(),
+                        counter,
                         () -> end.instance() + " still counts changes that sum to " + revived + ", although " + delete);
             }
     }
@@ -115,6 +148,10 @@ final class CounterInvariants {
     private static void expiryLeavesNothing(History history, Checks checks) {
         if (history.had(0, history.now(), Cause.CLOCK)) return;
         for (Event<Residue> end : Values.finalReads(history, Residue.class))
-            checks.require(end.fact().bytes() == 0, end.at(), "Residue", () -> end.fact().bytes() + " bytes are left on " + end.instance());
+            checks.require(
+                    end.fact().bytes() == 0,
+                    end.at(),
+                    "Residue",
+                    () -> end.fact().bytes() + " bytes are left on " + end.instance());
     }
 }

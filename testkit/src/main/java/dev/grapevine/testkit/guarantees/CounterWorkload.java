@@ -45,10 +45,16 @@ final class CounterWorkload implements Workload {
 
     @Override
     public void start(Instance instance) {
-        List<Instance> others = instance.history().running().stream().filter(other -> other != instance).toList();
+        List<Instance> others = instance.history().running().stream()
+                .filter(other -> other != instance)
+                .toList();
         String name = current("slow");
         if (!others.isEmpty() && others.stream().allMatch(Instance::isReady) && names.contains(name))
-            instance.record(new Common(name, others.stream().mapToLong(other -> counter(other, name).value()).reduce(-1, (a, b) -> a & b)));
+            instance.record(new Common(
+                    name,
+                    others.stream()
+                            .mapToLong(other -> counter(other, name).value())
+                            .reduce(-1, (a, b) -> a & b)));
         instance.after(instance.random().nextDouble(2), () -> {
             countSlowly(instance);
             count(instance, deletable(instance), 1);
@@ -58,7 +64,9 @@ final class CounterWorkload implements Workload {
     @Override
     public void step(Instance instance) {
         switch (instance.random().nextInt(12)) {
-            case 0, 1 -> instance.call(new Count(TOTAL, 1), () -> counter(instance, TOTAL).add(1));
+            case 0, 1 ->
+                instance.call(
+                        new Count(TOTAL, 1), () -> counter(instance, TOTAL).add(1));
             case 2 -> count(instance, "up", 1);
             case 3 -> count(instance, "down", -1);
             case 4, 9 -> countOrDelete(instance);
@@ -129,7 +137,9 @@ final class CounterWorkload implements Workload {
     private void countOrDelete(Instance instance) {
         String name = current(deletable(instance));
         double now = instance.history().now();
-        if (names.contains(name) && instance.history().had(now, now) && instance.random().nextInt(STEPS_PER_DELETE) == 0) {
+        if (names.contains(name)
+                && instance.history().had(now, now)
+                && instance.random().nextInt(STEPS_PER_DELETE) == 0) {
             PNCounter counter = counter(instance, name);
             instance.call(new Delete(name, counter.value()), counter::delete);
         } else if (instance.random().nextInt(3) == 0 || !names.contains(name)) count(instance, deletable(instance), 1);

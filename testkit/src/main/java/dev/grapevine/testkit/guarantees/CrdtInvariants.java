@@ -44,12 +44,18 @@ final class CrdtInvariants {
         for (Event<Contents> read : Values.finalReads(history, Contents.class)) {
             Event<Contents> first = firsts.putIfAbsent(read.fact().collection(), read);
             if (first == null) continue;
-            String key = Stream.concat(first.fact().entries().keySet().stream(), read.fact().entries().keySet().stream())
+            String key = Stream.concat(
+                            first.fact().entries().keySet().stream(), read.fact().entries().keySet().stream())
                     .filter(any -> !first.fact().get(any).equals(read.fact().get(any)))
                     .findFirst()
                     .orElse("");
-            checks.require(key.isEmpty(), read.at(), key, () -> "in " + read.fact().collection() + ", " + key + " is \"" + read.fact().get(key)
-                    + "\" on " + read.instance() + " and \"" + first.fact().get(key) + "\" on " + first.instance());
+            checks.require(
+                    key.isEmpty(),
+                    read.at(),
+                    key,
+                    () -> "in " + read.fact().collection() + ", " + key + " is \""
+                            + read.fact().get(key) + "\" on " + read.instance() + " and \""
+                            + first.fact().get(key) + "\" on " + first.instance());
         }
     }
 
@@ -69,7 +75,10 @@ final class CrdtInvariants {
                 double lead = put.invokedAt() - lastButOneAt.getOrDefault(register, 0.0);
                 boolean mustWin = put.equals(last.get(register)) && clocksAgree && lead > CLOCK_ERROR;
                 checks.require(
-                        (mustWin ? shown.equals(put.operation().value()) : !shown.equals(put.operation().previous())) || ColdStarts.excusesSetAside(history, checks),
+                        (mustWin
+                                        ? shown.equals(put.operation().value())
+                                        : !shown.equals(put.operation().previous()))
+                                || ColdStarts.excusesSetAside(history, checks),
                         put.invokedAt(),
                         register,
                         () -> end.instance() + " ends with " + shown + " although " + put);
@@ -82,7 +91,10 @@ final class CrdtInvariants {
             List<Object> replica = List.of(read.instance(), read.fact().register());
             boolean isAbsent = read.fact().value().equals(Values.ABSENT);
             if (hadValue.contains(replica))
-                checks.require(!isAbsent || ColdStarts.excusesSetAside(history, checks), read.at(), read.fact().register(),
+                checks.require(
+                        !isAbsent || ColdStarts.excusesSetAside(history, checks),
+                        read.at(),
+                        read.fact().register(),
                         () -> read.fact().register() + " has vanished on " + read.instance());
             if (!isAbsent) hadValue.add(replica);
         }
@@ -90,14 +102,20 @@ final class CrdtInvariants {
 
     private static void deletesStayDeleted(History history, Checks checks) {
         Map<String, Call<Login>> logins = new HashMap<>();
-        for (Call<Login> login : history.calls(Login.class)) logins.put(login.operation().value(), login);
+        for (Call<Login> login : history.calls(Login.class))
+            logins.put(login.operation().value(), login);
         List<Event<Contents>> ends = Contents.of(history, SessionWorkload.SESSIONS);
         for (Call<Logout> logout : Values.ofSurvivors(history, Logout.class))
             for (Event<Contents> end : ends) {
                 String session = logout.operation().session();
                 Call<Login> shown = logins.get(end.fact().get(session));
-                boolean isUndone = shown != null && (shown.operation().value().equals(logout.operation().value()) || precedes(history, shown, logout));
-                checks.require(!isUndone || ColdStarts.excusesSetAside(history, checks), logout.invokedAt(), session,
+                boolean isUndone = shown != null
+                        && (shown.operation().value().equals(logout.operation().value())
+                                || precedes(history, shown, logout));
+                checks.require(
+                        !isUndone || ColdStarts.excusesSetAside(history, checks),
+                        logout.invokedAt(),
+                        session,
                         () -> end.instance() + " ends with the value of " + shown + ", although later " + logout);
             }
         // Nor does a value return to a replica from which it was removed.
@@ -106,20 +124,30 @@ final class CrdtInvariants {
         for (Event<SessionWorkload.Told> told : history.events(SessionWorkload.Told.class)) {
             String value = told.fact().value();
             String before = current.put(List.of(told.instance(), told.fact().session()), value);
-            if (before != null && value.equals(Values.ABSENT) && !before.equals(value)) removed.add(List.of(told.instance(), before));
+            if (before != null && value.equals(Values.ABSENT) && !before.equals(value))
+                removed.add(List.of(told.instance(), before));
             else if (removed.contains(List.of(told.instance(), value)))
-                checks.require(ColdStarts.excusesSetAside(history, checks), told.at(), told.fact().session(), () -> value + " has returned to " + told.instance());
+                checks.require(
+                        ColdStarts.excusesSetAside(history, checks),
+                        told.at(),
+                        told.fact().session(),
+                        () -> value + " has returned to " + told.instance());
         }
     }
 
     private static void deletesSpareLaterWrites(History history, Checks checks) {
-        Map<String, List<Call<Logout>>> logouts = history.calls(Logout.class).stream().collect(Collectors.groupingBy(logout -> logout.operation().session()));
+        Map<String, List<Call<Logout>>> logouts = history.calls(Logout.class).stream()
+                .collect(Collectors.groupingBy(logout -> logout.operation().session()));
         List<Event<Contents>> ends = Contents.of(history, SessionWorkload.SESSIONS);
         for (Call<Login> login : Values.ofSurvivors(history, Login.class)) {
             String session = login.operation().session();
-            if (!logouts.getOrDefault(session, List.of()).stream().allMatch(logout -> precedes(history, logout, login))) continue;
+            if (!logouts.getOrDefault(session, List.of()).stream().allMatch(logout -> precedes(history, logout, login)))
+                continue;
             for (Event<Contents> end : ends)
-                checks.require(end.fact().has(session) || ColdStarts.excusesSetAside(history, checks), login.invokedAt(), session,
+                checks.require(
+                        end.fact().has(session) || ColdStarts.excusesSetAside(history, checks),
+                        login.invokedAt(),
+                        session,
                         () -> end.instance() + " lacks the session, although " + login);
         }
     }
@@ -131,30 +159,45 @@ final class CrdtInvariants {
 
     private static void observedRemove(History history, Checks checks) {
         Set<String> present = new TreeSet<>();
-        for (Call<SetWorkload.Add> add : Values.ofSurvivors(history, SetWorkload.Add.class)) present.add(add.operation().element());
+        for (Call<SetWorkload.Add> add : Values.ofSurvivors(history, SetWorkload.Add.class))
+            present.add(add.operation().element());
         for (Event<SetWorkload.Synced> ready : history.events(SetWorkload.Synced.class))
             if (ready.instance().isRunning()) present.addAll(ready.fact().elements());
-        for (Call<SetWorkload.Remove> remove : history.calls(SetWorkload.Remove.class)) present.remove(remove.operation().element());
+        for (Call<SetWorkload.Remove> remove : history.calls(SetWorkload.Remove.class))
+            present.remove(remove.operation().element());
         List<Call<SetWorkload.Remove>> removes = Values.ofSurvivors(history, SetWorkload.Remove.class);
         for (Event<Contents> end : Contents.of(history, SetWorkload.SET)) {
             for (String element : present)
-                checks.require(end.fact().has(element) || ColdStarts.excusesSetAside(history, checks), end.at(), element, () -> end.instance() + " lacks " + element);
+                checks.require(
+                        end.fact().has(element) || ColdStarts.excusesSetAside(history, checks),
+                        end.at(),
+                        element,
+                        () -> end.instance() + " lacks " + element);
             for (Call<SetWorkload.Remove> remove : removes)
-                checks.require(!end.fact().has(remove.operation().element()) || ColdStarts.excusesSetAside(history, checks),
-                        remove.invokedAt(), remove.operation().element(), () -> end.instance() + " still has the element, although " + remove);
+                checks.require(
+                        !end.fact().has(remove.operation().element()) || ColdStarts.excusesSetAside(history, checks),
+                        remove.invokedAt(),
+                        remove.operation().element(),
+                        () -> end.instance() + " still has the element, although " + remove);
         }
     }
 
     private static void siblingsKept(History history, Checks checks) {
         Set<String> maybeSuperseded = new HashSet<>();
-        for (Call<Merge> merge : history.calls(Merge.class)) maybeSuperseded.addAll(merge.operation().siblings());
+        for (Call<Merge> merge : history.calls(Merge.class))
+            maybeSuperseded.addAll(merge.operation().siblings());
         List<Call<Merge>> merges = Values.ofSurvivors(history, Merge.class);
         for (Event<Contents> end : Contents.of(history, RegisterWorkload.CARTS))
             for (Call<Merge> merge : merges) {
                 String value = merge.operation().value();
-                boolean holds = (end.fact().has(value) || maybeSuperseded.contains(value)) && merge.operation().siblings().stream().noneMatch(end.fact()::has);
-                checks.require(holds || ColdStarts.excusesSetAside(history, checks), merge.invokedAt(), merge.operation().cart(),
-                        () -> end.instance() + " ends with " + end.fact().entries().keySet() + " although " + merge);
+                boolean holds = (end.fact().has(value) || maybeSuperseded.contains(value))
+                        && merge.operation().siblings().stream().noneMatch(end.fact()::has);
+                checks.require(
+                        holds || ColdStarts.excusesSetAside(history, checks),
+                        merge.invokedAt(),
+                        merge.operation().cart(),
+                        () -> end.instance() + " ends with "
+                                + end.fact().entries().keySet() + " although " + merge);
             }
     }
 
@@ -162,9 +205,14 @@ final class CrdtInvariants {
         for (Event<Contents> end : Contents.of(history, RegisterWorkload.REGISTERS)) {
             Map<String, String> told = new TreeMap<>();
             for (Event<RegisterWorkload.Told> change : history.events(RegisterWorkload.Told.class))
-                if (change.instance() == end.instance()) told.put(change.fact().register(), change.fact().value());
-            told.forEach((register, value) -> checks.require(value.equals(end.fact().get(register)), end.at(), register,
-                    () -> "the listener of " + end.instance() + " was last told " + value + ", but a read shows " + end.fact().get(register)));
+                if (change.instance() == end.instance())
+                    told.put(change.fact().register(), change.fact().value());
+            told.forEach((register, value) -> checks.require(
+                    value.equals(end.fact().get(register)),
+                    end.at(),
+                    register,
+                    () -> "the listener of " + end.instance() + " was last told " + value + ", but a read shows "
+                            + end.fact().get(register)));
         }
     }
 
@@ -177,7 +225,10 @@ final class CrdtInvariants {
                 .collect(Collectors.toCollection(TreeSet::new));
         for (Event<ServiceWorkload.Found> end : Values.finalReads(history, ServiceWorkload.Found.class)) {
             Map<String, String> found = end.fact().statuses();
-            checks.require(found.keySet().equals(registered) && found.entrySet().containsAll(statuses.entrySet()), end.at(), "SetStatus",
+            checks.require(
+                    found.keySet().equals(registered) && found.entrySet().containsAll(statuses.entrySet()),
+                    end.at(),
+                    "SetStatus",
                     () -> end.instance() + " finds " + found + " instead of " + registered + " with " + statuses);
         }
     }
@@ -186,10 +237,15 @@ final class CrdtInvariants {
         for (Event<TombstoneWorkload.Tombstones> count : history.events(TombstoneWorkload.Tombstones.class)) {
             double from = count.at() - TombstoneWorkload.COLLECTION_SECONDS;
             boolean isConnected = !Quorums.wasSeparated(history, from - History.SETTLING, count.at())
-                    && !history.had(from - History.SETTLING, count.at(), Cause.START, Cause.LEAVE, Cause.CRASH, Cause.DISK);
+                    && !history.had(
+                            from - History.SETTLING, count.at(), Cause.START, Cause.LEAVE, Cause.CRASH, Cause.DISK);
             if (isConnected && !count.fact().listsFailedMember())
-                checks.require(count.fact().after() - count.fact().before() < TombstoneWorkload.ELEMENTS / 2, count.at(), "Tombstones",
-                        () -> count.instance() + " still has " + count.fact().after() + " tombstones, 40 s after the removals");
+                checks.require(
+                        count.fact().after() - count.fact().before() < TombstoneWorkload.ELEMENTS / 2,
+                        count.at(),
+                        "Tombstones",
+                        () -> count.instance() + " still has " + count.fact().after()
+                                + " tombstones, 40 s after the removals");
         }
     }
 }

@@ -32,8 +32,12 @@ import org.jspecify.annotations.Nullable;
 final class ExpiryInvariants {
     static final List<Invariant> ALL = List.of(
             new Invariant("expires-on-time", ExpiryInvariants::expiresOnTime),
-            new Invariant("expires-no-earlier", (history, checks) -> expiresNoEarlier(history, checks, instance -> instance)),
-            new Invariant("one-machine-expires-nothing", (history, checks) -> expiresNoEarlier(history, checks, instance -> instance.pod().machine())),
+            new Invariant(
+                    "expires-no-earlier", (history, checks) -> expiresNoEarlier(history, checks, instance -> instance)),
+            new Invariant(
+                    "one-machine-expires-nothing",
+                    (history, checks) -> expiresNoEarlier(
+                            history, checks, instance -> instance.pod().machine())),
             new Invariant("never-revived", ExpiryInvariants::neverRevived),
             new Invariant("expiry-uncovers-nothing", ExpiryInvariants::expiryUncoversNothing),
             new Invariant("expiry-spares-others", ExpiryInvariants::expirySparesOthers),
@@ -54,14 +58,27 @@ final class ExpiryInvariants {
 
     private static void expiresOnTime(History history, Checks checks) {
         Map<String, Write> writes = writes(history);
-        for (Event<Vanished> event : history.events(Vanished.class)) requireOnTime(checks, event, writes.get(event.fact().value()), event.fact().shownMillis());
-        for (Event<Remains> event : history.events(Remains.class)) requireOnTime(checks, event, writes.get(event.fact().value()), event.fact().shownMillis());
+        for (Event<Vanished> event : history.events(Vanished.class))
+            requireOnTime(
+                    checks,
+                    event,
+                    writes.get(event.fact().value()),
+                    event.fact().shownMillis());
+        for (Event<Remains> event : history.events(Remains.class))
+            requireOnTime(
+                    checks,
+                    event,
+                    writes.get(event.fact().value()),
+                    event.fact().shownMillis());
     }
 
     private static void requireOnTime(Checks checks, Event<?> event, @Nullable Write write, long shownMillis) {
         if (write == null || write.put().ttlMillis() == 0) return;
         long lateMillis = shownMillis - write.toMillis - write.put().ttlMillis();
-        checks.require(lateMillis <= ROUNDING_MILLIS, event.at(), write.put().value(),
+        checks.require(
+                lateMillis <= ROUNDING_MILLIS,
+                event.at(),
+                write.put().value(),
                 () -> event.instance() + " showed " + write.put().value() + " for " + lateMillis + " ms too long");
     }
 
@@ -69,22 +86,35 @@ final class ExpiryInvariants {
     private static void expiresNoEarlier(History history, Checks checks, Function<Instance, Object> clock) {
         Map<String, Write> writes = writes(history);
         Set<String> contested = history.calls(Put.class).stream()
-                .filter(call -> call.operation().kind() == Kind.LWW && call.operation().ttlMillis() == 0)
+                .filter(call ->
+                        call.operation().kind() == Kind.LWW && call.operation().ttlMillis() == 0)
                 .map(call -> call.operation().key())
                 .collect(Collectors.toSet());
         for (Event<Vanished> gone : history.events(Vanished.class)) {
             Write write = writes.get(gone.fact().value());
-            if (write == null || write.put().ttlMillis() == 0 || contested.contains(write.put().key())) continue;
+            if (write == null
+                    || write.put().ttlMillis() == 0
+                    || contested.contains(write.put().key())) continue;
             double from = write.call.invokedAt();
-            if (write.put().kind() == Kind.NODE_STATE && !history.isHealthy(from, gone.at())) continue; // it goes with its member
+            if (write.put().kind() == Kind.NODE_STATE && !history.isHealthy(from, gone.at()))
+                continue; // it goes with its member
             long deadline = write.fromMillis + write.put().ttlMillis() - ROUNDING_MILLIS;
             // The writer's monotonic clock, the reader's wall clock or two others must have reached the deadline.
             boolean isDue = write.fromMillis + FASTEST_CLOCK * (gone.at() - from) >= deadline
                     || gone.fact().wallMillis() >= deadline
                     || latestClock(history, gone.instance(), from, gone.at()) >= deadline
-                    || history.instances().stream().filter(other -> latestClock(history, other, from, gone.at()) >= deadline).map(clock).distinct().count() > 1;
-            checks.require(isDue || ColdStarts.excusesSetAside(history, checks), gone.at(), write.put().value(),
-                    () -> write.put().value() + " ended " + (deadline - gone.fact().wallMillis()) + " ms early on " + gone.instance());
+                    || history.instances().stream()
+                                    .filter(other -> latestClock(history, other, from, gone.at()) >= deadline)
+                                    .map(clock)
+                                    .distinct()
+                                    .count()
+                            > 1;
+            checks.require(
+                    isDue || ColdStarts.excusesSetAside(history, checks),
+                    gone.at(),
+                    write.put().value(),
+                    () -> write.put().value() + " ended "
+                            + (deadline - gone.fact().wallMillis()) + " ms early on " + gone.instance());
         }
     }
 
@@ -94,19 +124,28 @@ final class ExpiryInvariants {
         double since = process.startedAt();
         long millis = process.startedAtMillis();
         long latest = 0;
-        double drifting = history.disturbances(0, to, Cause.CLOCK).stream().mapToDouble(fault -> Math.min(fault.to(), to) - fault.from()).sum();
+        double drifting = history.disturbances(0, to, Cause.CLOCK).stream()
+                .mapToDouble(fault -> Math.min(fault.to(), to) - fault.from())
+                .sum();
         for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class)) {
             if (jump.instance() != process || jump.at() > to) continue;
-            if (jump.at() >= from - ExpiryWorkload.NOTICE_SECONDS) latest = Math.max(latest, jump.fact().fromMillis() + (long) (FASTEST_CLOCK * ExpiryWorkload.NOTICE_SECONDS));
+            if (jump.at() >= from - ExpiryWorkload.NOTICE_SECONDS)
+                latest = Math.max(
+                        latest, jump.fact().fromMillis() + (long) (FASTEST_CLOCK * ExpiryWorkload.NOTICE_SECONDS));
             since = jump.at();
             millis = jump.fact().toMillis();
         }
-        return Math.max(latest, millis + (long) (1_000 * (Math.min(to, process.endedAt()) - since) + (FASTEST_CLOCK - 1_000) * drifting));
+        return Math.max(
+                latest,
+                millis
+                        + (long) (1_000 * (Math.min(to, process.endedAt()) - since)
+                                + (FASTEST_CLOCK - 1_000) * drifting));
     }
 
     private static void neverRevived(History history, Checks checks) {
         Map<String, Write> writes = writes(history);
-        Map<String, List<Event<Vanished>>> vanished = history.events(Vanished.class).stream().collect(Collectors.groupingBy(gone -> gone.fact().value()));
+        Map<String, List<Event<Vanished>>> vanished = history.events(Vanished.class).stream()
+                .collect(Collectors.groupingBy(gone -> gone.fact().value()));
         for (Event<Appeared> shown : history.events(Appeared.class)) {
             Write write = writes.get(shown.fact().value());
             if (write == null || write.put().ttlMillis() == 0) continue;
@@ -114,10 +153,16 @@ final class ExpiryInvariants {
             Optional<Event<Vanished>> before = vanished.getOrDefault(write.put().value(), List.of()).stream()
                     .filter(gone -> gone.at() < shown.at())
                     // Node state also vanishes with its member, and that of others is not stored.
-                    .filter(gone -> !isNodeState || gone.fact().wallMillis() > write.toMillis + write.put().ttlMillis() + ROUNDING_MILLIS)
-                    .filter(gone -> gone.instance() == shown.instance() || !isNodeState && isOnDisk(history, gone, shown.instance()))
+                    .filter(gone -> !isNodeState
+                            || gone.fact().wallMillis()
+                                    > write.toMillis + write.put().ttlMillis() + ROUNDING_MILLIS)
+                    .filter(gone -> gone.instance() == shown.instance()
+                            || !isNodeState && isOnDisk(history, gone, shown.instance()))
                     .findFirst();
-            checks.require(before.isEmpty() || ColdStarts.excusesSetAside(history, checks), shown.at(), write.put().value(),
+            checks.require(
+                    before.isEmpty() || ColdStarts.excusesSetAside(history, checks),
+                    shown.at(),
+                    write.put().value(),
                     () -> write.put().value() + " has returned to " + shown.instance());
         }
     }
@@ -134,7 +179,8 @@ final class ExpiryInvariants {
         for (Write permanent : writes.values()) {
             Write expiring = rival(permanent, writes);
             if (expiring == null || permanent.put().kind() != Kind.LWW) continue;
-            if (expiring.call.caller().isRunning() && isNewer(history, expiring, permanent)) requireShown(history, checks, permanent, false);
+            if (expiring.call.caller().isRunning() && isNewer(history, expiring, permanent))
+                requireShown(history, checks, permanent, false);
         }
     }
 
@@ -143,34 +189,51 @@ final class ExpiryInvariants {
         for (Write permanent : writes.values()) {
             Write expiring = rival(permanent, writes);
             if (expiring == null || !permanent.call.caller().isRunning()) continue;
-            if (permanent.put().kind() != Kind.LWW || isNewer(history, permanent, expiring)) requireShown(history, checks, permanent, true);
+            if (permanent.put().kind() != Kind.LWW || isNewer(history, permanent, expiring))
+                requireShown(history, checks, permanent, true);
         }
     }
 
     private static void requireShown(History history, Checks checks, Write write, boolean mustShow) {
         String value = write.put().value();
         for (Event<Listened> end : Values.finalReads(history, Listened.class)) {
-            boolean shows = history.events(Remains.class).stream().anyMatch(kept -> kept.instance() == end.instance() && kept.fact().value().equals(value));
-            checks.require(shows == mustShow || ColdStarts.excusesSetAside(history, checks), write.call.invokedAt(), write.put().key(),
+            boolean shows = history.events(Remains.class).stream()
+                    .anyMatch(kept -> kept.instance() == end.instance()
+                            && kept.fact().value().equals(value));
+            checks.require(
+                    shows == mustShow || ColdStarts.excusesSetAside(history, checks),
+                    write.call.invokedAt(),
+                    write.put().key(),
                     () -> end.instance() + (shows ? " shows the older " : " lacks ") + value);
         }
     }
 
     private static void listenerSeesExpiry(History history, Checks checks) {
         for (Event<Listened> end : Values.finalReads(history, Listened.class))
-            checks.require(end.fact().read().equals(end.fact().told()), end.at(), "Listened", () -> "the listener of " + end.instance() + " differs from a read");
+            checks.require(
+                    end.fact().read().equals(end.fact().told()),
+                    end.at(),
+                    "Listened",
+                    () -> "the listener of " + end.instance() + " differs from a read");
     }
 
     private static void expiryFreesQuota(History history, Checks checks) {
         if (history.had(0, history.now(), Cause.CLOCK) || history.setup().has(Option.LARGE_STATE)) return;
         for (Call<Cache> write : history.calls(Cache.class))
-            checks.require(write.failure().filter(failure -> failure.message().contains("quota")).isEmpty(), write.invokedAt(), write.operation().key(), write::toString);
+            checks.require(
+                    write.failure()
+                            .filter(failure -> failure.message().contains("quota"))
+                            .isEmpty(),
+                    write.invokedAt(),
+                    write.operation().key(),
+                    write::toString);
     }
 
     /** Returns the completed writes by value. */
     private static Map<String, Write> writes(History history) {
         Map<String, Long> applied = new HashMap<>();
-        for (Event<Applied> event : history.events(Applied.class)) applied.put(event.fact().value(), event.fact().wallMillis());
+        for (Event<Applied> event : history.events(Applied.class))
+            applied.put(event.fact().value(), event.fact().wallMillis());
         Map<String, Write> writes = new LinkedHashMap<>();
         for (Call<Put> call : history.calls(Put.class)) {
             Long end = applied.get(call.operation().value());
@@ -179,7 +242,9 @@ final class ExpiryInvariants {
             long to = Math.max(call.operation().wallMillis(), end);
             // The node may not have noticed a step of its clock yet.
             for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class)) {
-                if (jump.instance() != call.caller() || jump.at() > call.endedAt() || jump.at() < call.invokedAt() - ExpiryWorkload.NOTICE_SECONDS) continue;
+                if (jump.instance() != call.caller()
+                        || jump.at() > call.endedAt()
+                        || jump.at() < call.invokedAt() - ExpiryWorkload.NOTICE_SECONDS) continue;
                 from = Math.min(from, jump.fact().fromMillis());
                 to = Math.max(to, jump.fact().fromMillis() + (long) (FASTEST_CLOCK * (call.endedAt() - jump.at())));
             }
@@ -195,6 +260,8 @@ final class ExpiryInvariants {
 
     /** Returns whether a write's timestamp must be the higher one: it lies between its writer's wall clock and the fastest one. */
     private static boolean isNewer(History history, Write write, Write other) {
-        return history.instances().stream().allMatch(any -> write.fromMillis > latestClock(history, any, 0, other.call.endedAt()) + ROUNDING_MILLIS);
+        return history.instances().stream()
+                .allMatch(
+                        any -> write.fromMillis > latestClock(history, any, 0, other.call.endedAt()) + ROUNDING_MILLIS);
     }
 }

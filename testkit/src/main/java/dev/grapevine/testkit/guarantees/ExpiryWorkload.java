@@ -76,8 +76,12 @@ final class ExpiryWorkload implements Workload {
     public void start(Instance instance) {
         Replica replica = new Replica();
         replicas.put(instance, replica);
-        lww(instance).asMap().forEach((key, value) -> replica.told.put(key, Values.label(value))); // what was restored is no change
-        lww(instance).onChange(change -> replica.told.compute(change.key(), (key, old) -> change.value() == null ? null : Values.label(change.value())));
+        lww(instance)
+                .asMap()
+                .forEach((key, value) -> replica.told.put(key, Values.label(value))); // what was restored is no change
+        lww(instance)
+                .onChange(change -> replica.told.compute(
+                        change.key(), (key, old) -> change.value() == null ? null : Values.label(change.value())));
         instance.node().state().setQuota(CACHE, QUOTA_BYTES);
     }
 
@@ -86,7 +90,12 @@ final class ExpiryWorkload implements Workload {
         RandomGenerator random = instance.random();
         if (random.nextInt(4) == 0) {
             String key = instance.unique("c");
-            instance.call(new Cache(key), () -> instance.node().state().lwwMap(CACHE, Codec.BYTES).put(key, new byte[CACHED_BYTES], Duration.ofMillis(500)));
+            instance.call(
+                    new Cache(key),
+                    () -> instance.node()
+                            .state()
+                            .lwwMap(CACHE, Codec.BYTES)
+                            .put(key, new byte[CACHED_BYTES], Duration.ofMillis(500)));
         }
         if (random.nextInt(3) > 0) return;
         Kind kind = instance.pick(List.of(Kind.values()));
@@ -114,11 +123,14 @@ final class ExpiryWorkload implements Workload {
         Set<String> values = new LinkedHashSet<>();
         for (byte[] value : lww(instance).asMap().values()) values.add(Values.label(value));
         MultiValueMap<byte[]> siblings = siblings(instance);
-        for (String key : siblings.keys()) for (byte[] value : siblings.get(key).values()) values.add(Values.label(value));
+        for (String key : siblings.keys())
+            for (byte[] value : siblings.get(key).values()) values.add(Values.label(value));
         NodeState<byte[]> nodeState = nodeState(instance);
-        for (Member owner : instance.node().members()) for (byte[] value : nodeState.asMap(owner.name()).values()) values.add(Values.label(value));
+        for (Member owner : instance.node().members())
+            for (byte[] value : nodeState.asMap(owner.name()).values()) values.add(Values.label(value));
         for (String value : replica.shown)
-            if (!values.contains(value)) instance.record(new Vanished(value, replica.shownMillis, instance.wallMillis()));
+            if (!values.contains(value))
+                instance.record(new Vanished(value, replica.shownMillis, instance.wallMillis()));
         for (String value : values) if (!replica.shown.contains(value)) instance.record(new Appeared(value));
         replica.shown = values;
         replica.shownMillis = noticedMillis(instance);
@@ -128,7 +140,8 @@ final class ExpiryWorkload implements Workload {
     private static long noticedMillis(Instance instance) {
         double now = instance.history().now();
         boolean isSteady = instance.wasAwake(now - NOTICE_SECONDS, now)
-                && instance.history().events(Lifecycle.ClockJumped.class).stream().noneMatch(jump -> jump.instance() == instance && jump.at() >= now - NOTICE_SECONDS);
+                && instance.history().events(Lifecycle.ClockJumped.class).stream()
+                        .noneMatch(jump -> jump.instance() == instance && jump.at() >= now - NOTICE_SECONDS);
         return isSteady ? instance.wallMillis() - (long) (1_100 * NOTICE_SECONDS) : 0;
     }
 
@@ -137,7 +150,9 @@ final class ExpiryWorkload implements Workload {
         Replica replica = Objects.requireNonNull(replicas.get(instance));
         for (String value : replica.shown) instance.record(new Remains(value, replica.shownMillis));
         instance.record(new Listened(
-                lww(instance).asMap().values().stream().map(Values::label).collect(Collectors.toCollection(TreeSet::new)),
+                lww(instance).asMap().values().stream()
+                        .map(Values::label)
+                        .collect(Collectors.toCollection(TreeSet::new)),
                 new TreeSet<>(replica.told.values())));
     }
 
@@ -147,8 +162,14 @@ final class ExpiryWorkload implements Workload {
         Duration ttl = Duration.ofMillis(ttlMillis);
         MultiValueMap.Read<byte[]> nothing = siblings(instance).get("never written");
         instance.call(new Put(kind, key, value, ttlMillis, instance.wallMillis()), () -> switch (kind) {
-                    case LWW -> ttl.isZero() ? lww(instance).put(key, bytes) : lww(instance).put(key, bytes, ttl);
-                    case MULTI_VALUE -> ttl.isZero() ? siblings(instance).put(key, bytes, nothing) : siblings(instance).put(key, bytes, nothing, ttl);
+                    case LWW ->
+                        ttl.isZero()
+                                ? lww(instance).put(key, bytes)
+                                : lww(instance).put(key, bytes, ttl);
+                    case MULTI_VALUE ->
+                        ttl.isZero()
+                                ? siblings(instance).put(key, bytes, nothing)
+                                : siblings(instance).put(key, bytes, nothing, ttl);
                     case NODE_STATE -> nodeState(instance).put(key, bytes, ttl);
                 })
                 .thenRun(() -> instance.record(new Applied(value, instance.wallMillis())));

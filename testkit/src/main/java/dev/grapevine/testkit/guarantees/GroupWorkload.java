@@ -45,18 +45,23 @@ final class GroupWorkload implements Workload {
     public void sample(Instance instance) {
         if (!instance.pod().isParticipant()) return;
         claims.sample(instance);
-        if (instance.isAwake()) watch.sample(instance, instance.node().ring(RING, instance.pod().ringOptions()));
+        if (instance.isAwake())
+            watch.sample(instance, instance.node().ring(RING, instance.pod().ringOptions()));
     }
 
     /** Returns the periods in which each process had a lease in the group. */
     static List<Tenure> sessions(History history) {
-        return Tenure.byResource(history, SESSION).values().stream().flatMap(List::stream).toList();
+        return Tenure.byResource(history, SESSION).values().stream()
+                .flatMap(List::stream)
+                .toList();
     }
 
     /** Returns whether the cluster was healthy for a period, and every participant had its lease all the while. */
     static boolean isAvailable(History history, List<Tenure> sessions, double from, double to) {
         if (!history.isHealthy(from, to)) return false;
-        long leased = sessions.stream().filter(session -> session.from <= from && session.to >= to).count();
+        long leased = sessions.stream()
+                .filter(session -> session.from <= from && session.to >= to)
+                .count();
         return leased > 0 && leased == Quorums.participants(history, to).size();
     }
 }

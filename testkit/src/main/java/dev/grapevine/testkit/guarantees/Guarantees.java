@@ -95,7 +95,8 @@ public final class Guarantees {
                     && !setup.has(Option.REORDERING)
                     && setup.limits().isEmpty()
                     && history.instances().stream()
-                            .allMatch(instance -> instance.pod().ringOptions().leaseTime().equals(RingOptions.DEFAULT.leaseTime()));
+                            .allMatch(instance ->
+                                    instance.pod().ringOptions().leaseTime().equals(RingOptions.DEFAULT.leaseTime()));
             if (hasDefaults) check.accept(history, checks);
         });
     }

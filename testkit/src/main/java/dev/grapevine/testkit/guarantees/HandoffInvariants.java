@@ -37,13 +37,27 @@ final class HandoffInvariants {
 
     private static void crashFailover(History history, Checks checks) {
         for (Disturbance crash : history.disturbances(Cause.CRASH)) {
-            if (!history.isAlone(crash, CRASH_FAILOVER) || Quorums.participants(history, crash.from()).size() < 2) continue;
+            if (!history.isAlone(crash, CRASH_FAILOVER)
+                    || Quorums.participants(history, crash.from()).size() < 2) continue;
             if (Quorums.tolerated(history, crash.from()) > 0)
-                requireShortGaps(checks, RingInvariants.keys(history, RingWorkload.LEASED), crash.from(), CRASH_FAILOVER, CRASH_FAILOVER);
-            List<Instance> others = Quorums.participants(history, crash.from()).stream().filter(other -> !crash.hits(other)).toList();
-            List<Instance> victims = Quorums.participants(history, crash.from()).stream().filter(crash::hits).toList();
-            double seconds = Math.max(CRASH_FAILOVER, declaredAt(history, others, victims, crash.from()) - crash.from() + AFTER_DETECTION);
-            if (history.isAlone(crash, seconds)) requireShortGaps(checks, RingInvariants.keys(history, RingWorkload.OPEN), crash.from(), seconds, seconds);
+                requireShortGaps(
+                        checks,
+                        RingInvariants.keys(history, RingWorkload.LEASED),
+                        crash.from(),
+                        CRASH_FAILOVER,
+                        CRASH_FAILOVER);
+            List<Instance> others = Quorums.participants(history, crash.from()).stream()
+                    .filter(other -> !crash.hits(other))
+                    .toList();
+            List<Instance> victims = Quorums.participants(history, crash.from()).stream()
+                    .filter(crash::hits)
+                    .toList();
+            double seconds = Math.max(
+                    CRASH_FAILOVER,
+                    declaredAt(history, others, victims, crash.from()) - crash.from() + AFTER_DETECTION);
+            if (history.isAlone(crash, seconds))
+                requireShortGaps(
+                        checks, RingInvariants.keys(history, RingWorkload.OPEN), crash.from(), seconds, seconds);
         }
     }
 
@@ -52,11 +66,15 @@ final class HandoffInvariants {
         double latest = since;
         for (Instance observer : observers)
             for (Instance victim : victims)
-                latest = Math.max(latest, history.events(MemberWorkload.DeclaredFailed.class).stream()
-                        .filter(failed -> failed.at() >= since && failed.instance() == observer && failed.fact().member().equals(victim.name()))
-                        .mapToDouble(Event::at)
-                        .min()
-                        .orElse(History.NEVER));
+                latest = Math.max(
+                        latest,
+                        history.events(MemberWorkload.DeclaredFailed.class).stream()
+                                .filter(failed -> failed.at() >= since
+                                        && failed.instance() == observer
+                                        && failed.fact().member().equals(victim.name()))
+                                .mapToDouble(Event::at)
+                                .min()
+                                .orElse(History.NEVER));
         return latest;
     }
 
@@ -65,9 +83,15 @@ final class HandoffInvariants {
             double seconds = leave.to() - leave.from() + LEAVE_HANDOFF;
             int staying = Quorums.participants(history, leave.from()).size() - 1;
             if (staying < 1 || !history.isAlone(leave, seconds)) continue;
-            requireShortGaps(checks, RingInvariants.keys(history, RingWorkload.OPEN), leave.from(), seconds, LEAVE_HANDOFF);
+            requireShortGaps(
+                    checks, RingInvariants.keys(history, RingWorkload.OPEN), leave.from(), seconds, LEAVE_HANDOFF);
             if (Quorums.hasArbiter(history, leave.from()) || staying >= Quorums.quorum(history, leave.from()))
-                requireShortGaps(checks, RingInvariants.keys(history, RingWorkload.LEASED), leave.from(), seconds, LEAVE_HANDOFF);
+                requireShortGaps(
+                        checks,
+                        RingInvariants.keys(history, RingWorkload.LEASED),
+                        leave.from(),
+                        seconds,
+                        LEAVE_HANDOFF);
         }
     }
 
@@ -75,7 +99,12 @@ final class HandoffInvariants {
         for (Disturbance start : history.disturbances(Cause.START))
             if (history.isAlone(start, JOIN_SECONDS))
                 for (String ring : List.of(RingWorkload.LEASED, RingWorkload.OPEN))
-                    requireShortGaps(checks, RingInvariants.keys(history, ring), start.from(), JOIN_SECONDS - JOIN_HANDOFF, JOIN_HANDOFF);
+                    requireShortGaps(
+                            checks,
+                            RingInvariants.keys(history, ring),
+                            start.from(),
+                            JOIN_SECONDS - JOIN_HANDOFF,
+                            JOIN_HANDOFF);
     }
 
     /** Whenever a key loses its owner in a period, another process must own it soon after. */
@@ -83,7 +112,11 @@ final class HandoffInvariants {
         for (Owned key : keys)
             for (Period gap : Tenure.gaps(key.tenures(), History.NEVER))
                 if (gap.from() >= from && gap.from() <= from + seconds)
-                    checks.require(gap.seconds() <= limit, gap.from(), key.resource(), () -> key.resource() + " has no owner for " + gap.seconds() + " s");
+                    checks.require(
+                            gap.seconds() <= limit,
+                            gap.from(),
+                            key.resource(),
+                            () -> key.resource() + " has no owner for " + gap.seconds() + " s");
     }
 
     private static void revokedBeforeAssigned(History history, Checks checks) {
@@ -95,8 +128,12 @@ final class HandoffInvariants {
             if (!followsJoinOrLeave) continue;
             for (Tenure next : tenures.getOrDefault(revoking.fact().resource(), List.of()))
                 if (next.owner != revoking.instance() && next.to > revoking.at())
-                    checks.require(next.from >= until - 1e-6, next.from, next.resource,
-                            () -> next.owner + " gets " + next.resource + ", but the listener of " + revoking.instance() + " runs until " + until + " s");
+                    checks.require(
+                            next.from >= until - 1e-6,
+                            next.from,
+                            next.resource,
+                            () -> next.owner + " gets " + next.resource + ", but the listener of " + revoking.instance()
+                                    + " runs until " + until + " s");
         }
     }
 
@@ -104,23 +141,37 @@ final class HandoffInvariants {
         for (Disturbance partition : history.disturbances(Cause.PARTITION)) {
             double from = partition.from();
             if (partition.to() <= from + CRASH_FAILOVER || !history.isAlone(partition, CRASH_FAILOVER)) continue;
-            if (Quorums.participants(history, from).stream().filter(partition::hits).count() > Quorums.tolerated(history, from)) continue;
+            if (Quorums.participants(history, from).stream()
+                            .filter(partition::hits)
+                            .count()
+                    > Quorums.tolerated(history, from)) continue;
             for (Owned key : RingInvariants.keys(history, RingWorkload.LEASED))
                 for (double at : List.of(from + CRASH_FAILOVER, partition.to() - 1e-3))
                     if (Tenure.isHeld(key.tenures(), from, owner -> true) && history.isAlone(partition, at - from))
-                        checks.require(Tenure.isHeld(key.tenures(), at, owner -> !partition.hits(owner)), at, key.resource(),
-                                () -> key.resource() + " has no owner on the larger side " + RingWatch.reasons(history, key.ring(), at));
+                        checks.require(
+                                Tenure.isHeld(key.tenures(), at, owner -> !partition.hits(owner)),
+                                at,
+                                key.resource(),
+                                () -> key.resource() + " has no owner on the larger side "
+                                        + RingWatch.reasons(history, key.ring(), at));
         }
     }
 
     private static void availableWithoutQuorum(History history, Checks checks) {
         for (Disturbance partition : history.disturbances(Cause.PARTITION)) {
-            Map<Boolean, List<Instance>> sides = Quorums.participants(history, partition.from()).stream().collect(Collectors.partitioningBy(partition::hits));
+            Map<Boolean, List<Instance>> sides = Quorums.participants(history, partition.from()).stream()
+                    .collect(Collectors.partitioningBy(partition::hits));
             sides.forEach((isHit, side) -> {
-                double at = declaredAt(history, side, sides.getOrDefault(!isHit, List.of()), partition.from()) + SIDE_FORMS;
-                if (side.isEmpty() || at >= partition.to() || !history.isAlone(partition, at - partition.from())) return;
+                double at =
+                        declaredAt(history, side, sides.getOrDefault(!isHit, List.of()), partition.from()) + SIDE_FORMS;
+                if (side.isEmpty() || at >= partition.to() || !history.isAlone(partition, at - partition.from()))
+                    return;
                 for (Owned key : RingInvariants.keys(history, RingWorkload.OPEN))
-                    checks.require(Tenure.isHeld(key.tenures(), at, side::contains), at, key.resource(), () -> key.resource() + " has no owner among " + side);
+                    checks.require(
+                            Tenure.isHeld(key.tenures(), at, side::contains),
+                            at,
+                            key.resource(),
+                            () -> key.resource() + " has no owner among " + side);
             });
         }
     }
@@ -134,8 +185,12 @@ final class HandoffInvariants {
                 tenures.getOrDefault(RingWorkload.resource(view.ring(), view.key()), List.of()).stream()
                         .filter(next -> next.from >= end.from() && history.isAlone(end, next.from - end.from()))
                         .findFirst()
-                        .ifPresent(next -> checks.require(view.replicas().contains(next.owner.name()), next.from, next.resource,
-                                () -> next.owner + " gets " + next.resource + ", whose replicas were " + view.replicas()));
+                        .ifPresent(next -> checks.require(
+                                view.replicas().contains(next.owner.name()),
+                                next.from,
+                                next.resource,
+                                () -> next.owner + " gets " + next.resource + ", whose replicas were "
+                                        + view.replicas()));
             }
     }
 }

@@ -41,8 +41,13 @@ final class HealthInvariants {
     private static final double AFTERMATH = 80;
 
     /** What a ring that has stopped takes with it. */
-    private static final Set<Kind> WITHOUT_RING =
-            EnumSet.of(Kind.RING_UNAVAILABLE, Kind.COORDINATION_STALLED, Kind.JOB_OVERDUE, Kind.RATE_LIMIT_FAILING, Kind.RPC_FAILING, Kind.OPERATION_FAILING);
+    private static final Set<Kind> WITHOUT_RING = EnumSet.of(
+            Kind.RING_UNAVAILABLE,
+            Kind.COORDINATION_STALLED,
+            Kind.JOB_OVERDUE,
+            Kind.RATE_LIMIT_FAILING,
+            Kind.RPC_FAILING,
+            Kind.OPERATION_FAILING);
 
     static final List<Invariant> ALL = List.of(
             Guarantees.timed("failures-are-reported", HealthInvariants::failuresAreReported),
@@ -61,38 +66,62 @@ final class HealthInvariants {
         check(history, checks, Lifecycle.InitialSync.class, sync -> "", Set.of(Feature.STATE));
         check(history, checks, TopicWorkload.AwaitReceipts.class, wait -> "", Set.of(Feature.TOPICS));
         check(history, checks, RpcWorkload.Ask.class, RpcWorkload.Ask::member, Set.of(Feature.RPC));
-        check(history, checks, RpcWorkload.AskOwner.class, RpcWorkload.AskOwner::ring, Set.of(Feature.RPC, Feature.RINGS));
+        check(
+                history,
+                checks,
+                RpcWorkload.AskOwner.class,
+                RpcWorkload.AskOwner::ring,
+                Set.of(Feature.RPC, Feature.RINGS));
         List<RingInvariants.Owned> keys = new ArrayList<>(RingInvariants.leased(history));
         keys.addAll(RingInvariants.keys(history, RingWorkload.OPEN));
         for (RingInvariants.Owned key : keys)
             for (Period gap : Tenure.gaps(key.tenures(), history.now()))
-                for (double next = gap.from() + DETECTION; next + 1 < Math.min(gap.to(), gap.from() + 10 * DETECTION); next += DETECTION) {
+                for (double next = gap.from() + DETECTION;
+                        next + 1 < Math.min(gap.to(), gap.from() + 10 * DETECTION);
+                        next += DETECTION) {
                     double at = next;
-                    if (Quorums.participants(history, at).stream().anyMatch(instance -> instance.wasAwake(at - DETECTION, at + lag(at - gap.from()))))
-                        checks.require(isReported(history, Set.of(Feature.RINGS, Feature.COORDINATION), at), at, key.resource(),
+                    if (Quorums.participants(history, at).stream()
+                            .anyMatch(instance -> instance.wasAwake(at - DETECTION, at + lag(at - gap.from()))))
+                        checks.require(
+                                isReported(history, Set.of(Feature.RINGS, Feature.COORDINATION), at),
+                                at,
+                                key.resource(),
                                 () -> key.resource() + " has had no owner for 30 s, and nobody reports that");
                 }
     }
 
     /** Judges each call that ends a series of failures of 30 s, unless a success follows before the next sample. */
-    private static <T> void check(History history, Checks checks, Class<T> type, Function<T, Object> target, Set<Feature> features) {
+    private static <T> void check(
+            History history, Checks checks, Class<T> type, Function<T, Object> target, Set<Feature> features) {
         Map<Series, List<Call<T>>> all = new LinkedHashMap<>();
-        for (Call<T> call : history.calls(type)) all.computeIfAbsent(new Series(call.caller(), target.apply(call.operation())), series -> new ArrayList<>()).add(call);
+        for (Call<T> call : history.calls(type))
+            all.computeIfAbsent(new Series(call.caller(), target.apply(call.operation())), series -> new ArrayList<>())
+                    .add(call);
         for (List<Call<T>> calls : all.values()) {
             double since = 0;
             double until = -History.NEVER;
             double checkedAt = -History.NEVER;
             for (Call<T> call : calls) {
-                if (call.failure().filter(failure -> !failure.reason().equals(RpcException.Reason.FAILED.name())).isEmpty()) continue;
+                if (call.failure()
+                        .filter(failure -> !failure.reason().equals(RpcException.Reason.FAILED.name()))
+                        .isEmpty()) continue;
                 if (call.invokedAt() > until + MAX_PAUSE) since = call.invokedAt();
                 until = Math.max(until, call.endedAt());
                 double from = call.endedAt() - DETECTION;
                 double to = call.endedAt() + lag(call.endedAt() - since);
-                if (since > from || call.endedAt() < checkedAt + MAX_PAUSE || to >= history.now() || !call.caller().wasAwake(from, to)) continue;
+                if (since > from
+                        || call.endedAt() < checkedAt + MAX_PAUSE
+                        || to >= history.now()
+                        || !call.caller().wasAwake(from, to)) continue;
                 checkedAt = call.endedAt();
-                if (calls.stream().noneMatch(other -> other.succeeded() && other.endedAt() >= from && other.endedAt() <= to))
-                    checks.require(isReported(history, features, call.endedAt()), call.endedAt(), call.caller().toString(),
-                            () -> "for 30 s such calls have failed, and nobody reports " + features.stream().sorted().toList() + ": " + call);
+                if (calls.stream()
+                        .noneMatch(other -> other.succeeded() && other.endedAt() >= from && other.endedAt() <= to))
+                    checks.require(
+                            isReported(history, features, call.endedAt()),
+                            call.endedAt(),
+                            call.caller().toString(),
+                            () -> "for 30 s such calls have failed, and nobody reports "
+                                    + features.stream().sorted().toList() + ": " + call);
             }
         }
     }
@@ -104,7 +133,10 @@ final class HealthInvariants {
 
     /** Looks at the samples just before and after a time. */
     static boolean isReported(History history, Set<Feature> features, double at) {
-        double changedAt = history.disturbances(0, at).stream().mapToDouble(fault -> fault.to() <= at ? fault.to() : fault.from()).max().orElse(0);
+        double changedAt = history.disturbances(0, at).stream()
+                .mapToDouble(fault -> fault.to() <= at ? fault.to() : fault.from())
+                .max()
+                .orElse(0);
         double until = at + lag(at - changedAt);
         Map<Instance, Boolean> reports = new HashMap<>();
         for (Event<Alarms> alarms : history.events(Alarms.class)) {
@@ -118,24 +150,42 @@ final class HealthInvariants {
 
     private static void healthIsTrue(History history, Checks checks) {
         for (Event<FinalHealth> report : Values.finalReads(history, FinalHealth.class)) {
-            Optional<Reason> untrue = report.fact().reasons().stream().filter(reason -> !isTrue(history, report, reason)).findFirst();
-            checks.require(untrue.isEmpty(), report.at(), report.instance().toString(),
-                    () -> report.instance() + " reports " + untrue.orElseThrow().kind() + ": " + untrue.orElseThrow().message());
+            Optional<Reason> untrue = report.fact().reasons().stream()
+                    .filter(reason -> !isTrue(history, report, reason))
+                    .findFirst();
+            checks.require(
+                    untrue.isEmpty(),
+                    report.at(),
+                    report.instance().toString(),
+                    () -> report.instance() + " reports " + untrue.orElseThrow().kind() + ": "
+                            + untrue.orElseThrow().message());
         }
     }
 
     private static boolean isTrue(History history, Event<FinalHealth> report, Reason reason) {
-        List<Instance> peers = history.running().stream().filter(peer -> peer != report.instance()).toList();
+        List<Instance> peers = history.running().stream()
+                .filter(peer -> peer != report.instance())
+                .toList();
         // Whether the ring may have stopped is for every-key-owned to judge.
         if (WITHOUT_RING.contains(reason.kind())
-                && RingInvariants.leased(history).stream().anyMatch(key -> !Tenure.isHeld(key.tenures(), report.at() - History.SETTLING, owner -> true))) return true;
+                && RingInvariants.leased(history).stream()
+                        .anyMatch(key -> !Tenure.isHeld(key.tenures(), report.at() - History.SETTLING, owner -> true)))
+            return true;
         // A lone member cannot tell that its fixed seeds, or the members that have crashed, are gone for good.
-        if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind())) return peers.isEmpty() && !history.setup().hasSeedProvider();
+        if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind()))
+            return peers.isEmpty() && !history.setup().hasSeedProvider();
         // A wrong clock makes jobs late, and lets values live longer.
-        if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL) return history.had(0, report.at(), Cause.CLOCK);
-        if (reason.kind() == Kind.JOB_FAILING) return history.had(0, report.at(), Cause.THROWING_CODE) && reason.affected().equals(List.of(JobWorkload.NIGHTLY));
-        if (reason.kind() == Kind.QUORUM_LOST || reason.affected().equals(List.of("replicatedToQuorum"))) return report.fact().failedMembers() > peers.size();
-        List<String> affected = peers.stream().filter(peer -> hasDefect(history, reason.kind(), report.instance(), peer)).map(Instance::name).toList();
+        if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL)
+            return history.had(0, report.at(), Cause.CLOCK);
+        if (reason.kind() == Kind.JOB_FAILING)
+            return history.had(0, report.at(), Cause.THROWING_CODE)
+                    && reason.affected().equals(List.of(JobWorkload.NIGHTLY));
+        if (reason.kind() == Kind.QUORUM_LOST || reason.affected().equals(List.of("replicatedToQuorum")))
+            return report.fact().failedMembers() > peers.size();
+        List<String> affected = peers.stream()
+                .filter(peer -> hasDefect(history, reason.kind(), report.instance(), peer))
+                .map(Instance::name)
+                .toList();
         return !reason.affected().isEmpty() && affected.containsAll(reason.affected());
     }
 
@@ -146,15 +196,26 @@ final class HealthInvariants {
         for (Event<Alarms> alarms : history.events(Alarms.class)) {
             Instance instance = alarms.instance();
             double at = alarms.at();
-            List<Kind> kinds = alarms.fact().kinds().stream().filter(kind -> kind.feature() != Feature.NETWORK).toList();
+            List<Kind> kinds = alarms.fact().kinds().stream()
+                    .filter(kind -> kind.feature() != Feature.NETWORK)
+                    .toList();
             if (kinds.isEmpty() && instance.isReady() && instance.readyAt() <= at) started.add(instance);
             boolean isOrdinary = started.contains(instance)
                     && at < instance.stoppedAt()
                     && history.lastHealthy(at) > 0
-                    && history.disturbances(0, at).stream().allMatch(fault -> fault.cause() == Cause.START || fault.cause() == Cause.LEAVE || history.setup().hasSeedProvider() && fault.to() < at - AFTERMATH)
+                    && history.disturbances(0, at).stream()
+                            .allMatch(fault -> fault.cause() == Cause.START
+                                    || fault.cause() == Cause.LEAVE
+                                    || history.setup().hasSeedProvider() && fault.to() < at - AFTERMATH)
                     && Quorums.hasArbiter(history, at)
                     && !ColdStarts.affected(history, at - AFTERMATH, at);
-            if (isOrdinary) checks.require(kinds.isEmpty(), at, instance.toString(), () -> instance + " reports " + kinds + ": " + alarms.fact().messages());
+            if (isOrdinary)
+                checks.require(
+                        kinds.isEmpty(),
+                        at,
+                        instance.toString(),
+                        () -> instance + " reports " + kinds + ": "
+                                + alarms.fact().messages());
         }
     }
 
@@ -164,17 +225,25 @@ final class HealthInvariants {
             for (Kind kind : List.of(Kind.UDP_BLOCKED, Kind.RELAYED))
                 for (Instance peer : history.running()) {
                     if (peer == report.instance() || !hasDefect(history, kind, report.instance(), peer)) continue;
-                    boolean isNamed = report.fact().reasons().stream().anyMatch(reason -> reason.kind() == kind && reason.affected().contains(peer.name()));
-                    checks.require(isNamed, report.at(), report.instance().toString(), () -> kind + " of " + report.instance() + " does not name " + peer.name());
+                    boolean isNamed = report.fact().reasons().stream()
+                            .anyMatch(reason ->
+                                    reason.kind() == kind && reason.affected().contains(peer.name()));
+                    checks.require(
+                            isNamed,
+                            report.at(),
+                            report.instance().toString(),
+                            () -> kind + " of " + report.instance() + " does not name " + peer.name());
                 }
     }
 
     /** Returns whether the path between two processes has this defect for good. */
     private static boolean hasDefect(History history, Kind kind, Instance one, Instance other) {
         Setup setup = history.setup();
-        Predicate<Option> has = defect -> setup.affects(defect, one.pod().host()) || setup.affects(defect, other.pod().host());
+        Predicate<Option> has = defect -> setup.affects(defect, one.pod().host())
+                || setup.affects(defect, other.pod().host());
         boolean usesUdp = !setup.has(Option.TCP_ONLY);
-        boolean isCut = history.events(Run.Disconnected.class).stream().anyMatch(cut -> cut.instance() == one && cut.fact().peer().equals(other.name()));
+        boolean isCut = history.events(Run.Disconnected.class).stream()
+                .anyMatch(cut -> cut.instance() == one && cut.fact().peer().equals(other.name()));
         return switch (kind) {
             case RELAYED -> isCut;
             case UDP_BLOCKED -> usesUdp && (isCut || has.test(Option.UDP_DROPPED));
@@ -187,13 +256,22 @@ final class HealthInvariants {
     private static void isolationIsVisible(History history, Checks checks) {
         for (Disturbance partition : history.disturbances(Cause.PARTITION)) {
             double at = partition.from() + ISOLATION + 1;
-            List<Instance> running = history.instances().stream().filter(instance -> instance.wasAwake(partition.from(), at)).toList();
+            List<Instance> running = history.instances().stream()
+                    .filter(instance -> instance.wasAwake(partition.from(), at))
+                    .toList();
             List<Instance> side = running.stream().filter(partition::hits).toList();
-            if (partition.to() < at || side.size() != 1 || running.size() < 2 || !history.isAlone(partition, ISOLATION + 1)) continue;
+            if (partition.to() < at
+                    || side.size() != 1
+                    || running.size() < 2
+                    || !history.isAlone(partition, ISOLATION + 1)) continue;
             history.events(Alarms.class).stream()
                     .filter(alarms -> alarms.instance() == side.getFirst() && alarms.at() <= at)
                     .reduce((earlier, later) -> later)
-                    .ifPresent(last -> checks.require(!last.fact().isCurrent(), at, side.getFirst().toString(), () -> side.getFirst() + " claims to be current"));
+                    .ifPresent(last -> checks.require(
+                            !last.fact().isCurrent(),
+                            at,
+                            side.getFirst().toString(),
+                            () -> side.getFirst() + " claims to be current"));
         }
     }
 }

@@ -10,7 +10,6 @@ import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
-import dev.grapevine.testkit.history.Setup.Option;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,13 +45,17 @@ final class JobInvariants {
     private JobInvariants() {}
 
     private static List<Event<Begins>> runs(History history, String job) {
-        return history.events(Begins.class).stream().filter(run -> run.fact().job().equals(job)).toList();
+        return history.events(Begins.class).stream()
+                .filter(run -> run.fact().job().equals(job))
+                .toList();
     }
 
     /** Returns how each run of a job has ended, by process and token. A run whose process was killed has no end. */
     private static Map<List<Object>, Event<Ends>> ends(History history, String job) {
         Map<List<Object>, Event<Ends>> ends = new HashMap<>();
-        for (Event<Ends> end : history.events(Ends.class)) if (end.fact().job().equals(job)) ends.put(List.of(end.instance(), end.fact().token()), end);
+        for (Event<Ends> end : history.events(Ends.class))
+            if (end.fact().job().equals(job))
+                ends.put(List.of(end.instance(), end.fact().token()), end);
         return ends;
     }
 
@@ -73,9 +76,14 @@ final class JobInvariants {
         List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
         sessions.sort(Comparator.comparingDouble(session -> session.from));
         return Tenure.gaps(sessions, history.now()).stream()
-                .anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to)
-                        && sessions.stream().filter(last -> last.to == gap.from()).noneMatch(last ->
-                                sessions.stream().anyMatch(next -> next.owner == last.owner && next.from >= gap.to() && next.from < gap.to() + 1)));
+                .anyMatch(gap -> gap.from() > 0
+                        && gap.overlaps(from, to)
+                        && sessions.stream()
+                                .filter(last -> last.to == gap.from())
+                                .noneMatch(last -> sessions.stream()
+                                        .anyMatch(next -> next.owner == last.owner
+                                                && next.from >= gap.to()
+                                                && next.from < gap.to() + 1)));
     }
 
     /** Returns whether the group has gone on although the last members with a lease had all ended. */
@@ -83,22 +91,29 @@ final class JobInvariants {
         List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
         sessions.sort(Comparator.comparingDouble(session -> session.from));
         return Tenure.gaps(sessions, history.now()).stream()
-                .anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to)
-                        && sessions.stream().filter(session -> session.to == gap.from()).allMatch(session -> session.owner.stoppedAt() <= gap.to()));
+                .anyMatch(gap -> gap.from() > 0
+                        && gap.overlaps(from, to)
+                        && sessions.stream()
+                                .filter(session -> session.to == gap.from())
+                                .allMatch(session -> session.owner.stoppedAt() <= gap.to()));
     }
 
     /** Returns the largest share of the participants that has been on machines whose clocks had jumped by more than this. */
     private static double wrongClocks(History history, double until, long millis) {
         Map<Integer, Double> wrongSince = new HashMap<>();
         for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class))
-            if (Math.abs(jump.fact().fromMillis() - jump.fact().toMillis()) > millis) wrongSince.putIfAbsent(jump.instance().pod().machine(), jump.at());
+            if (Math.abs(jump.fact().fromMillis() - jump.fact().toMillis()) > millis)
+                wrongSince.putIfAbsent(jump.instance().pod().machine(), jump.at());
         if (wrongSince.isEmpty()) return 0;
         List<Tenure> sessions = GroupWorkload.sessions(history);
-        return DoubleStream.concat(wrongSince.values().stream().mapToDouble(at -> at), sessions.stream().flatMapToDouble(session -> DoubleStream.of(session.from, session.to)))
+        return DoubleStream.concat(
+                        wrongSince.values().stream().mapToDouble(at -> at),
+                        sessions.stream().flatMapToDouble(session -> DoubleStream.of(session.from, session.to)))
                 .filter(at -> at <= until)
                 .map(at -> sessions.stream()
                         .filter(session -> session.covers(at))
-                        .mapToInt(session -> wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
+                        .mapToInt(session ->
+                                wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
                         .average()
                         .orElse(0))
                 .max()
@@ -111,11 +126,15 @@ final class JobInvariants {
             Event<Begins> before = started.put(run.fact().scheduledMillis(), run);
             checks.require(
                     before == null
-                            || Excuse.LOST_JOB_RECORD.applies(checks, haveAllWitnessesEnded(history, before.at(), run.at()))
-                            || Excuse.CLOCK_SET_BACK.applies(checks, wrongClocks(history, run.at(), MAX_CLOCK_STEP_MILLIS) > 0.5)
+                            || Excuse.LOST_JOB_RECORD.applies(
+                                    checks, haveAllWitnessesEnded(history, before.at(), run.at()))
+                            || Excuse.CLOCK_SET_BACK.applies(
+                                    checks, wrongClocks(history, run.at(), MAX_CLOCK_STEP_MILLIS) > 0.5)
                             || Quorums.excusesTwoOwners(history, checks, run.at()),
-                    run.at(), "scheduledMillis=" + run.fact().scheduledMillis(),
-                    () -> run.instance() + " starts the occurrence of " + Instant.ofEpochMilli(run.fact().scheduledMillis()) + " again");
+                    run.at(),
+                    "scheduledMillis=" + run.fact().scheduledMillis(),
+                    () -> run.instance() + " starts the occurrence of "
+                            + Instant.ofEpochMilli(run.fact().scheduledMillis()) + " again");
         }
     }
 
@@ -136,55 +155,85 @@ final class JobInvariants {
         List<Event<Begins>> runs = runs(history, JobWorkload.RETRIED);
         Map<List<Object>, Event<Ends>> ends = ends(history, JobWorkload.RETRIED);
         double end = history.now();
-        if (wrongClocks(history, end, 0) >= 0.5 || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end)) return;
-        Set<Long> done = runs.stream().filter(run -> outcome(ends, run) == Outcome.DONE).map(run -> run.fact().scheduledMillis()).collect(Collectors.toSet());
+        if (wrongClocks(history, end, 0) >= 0.5
+                || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end))
+            return;
+        Set<Long> done = runs.stream()
+                .filter(run -> outcome(ends, run) == Outcome.DONE)
+                .map(run -> run.fact().scheduledMillis())
+                .collect(Collectors.toSet());
         for (Event<Begins> run : runs)
             if (run.at() < end - RETRY_SECONDS)
                 checks.require(
                         done.contains(run.fact().scheduledMillis())
-                                || Excuse.LOST_JOB_RECORD.applies(checks, hasReplacedAllWitnesses(history, run.at(), end))
+                                || Excuse.LOST_JOB_RECORD.applies(
+                                        checks, hasReplacedAllWitnesses(history, run.at(), end))
                                 || Quorums.excusesTwoOwners(history, checks, run.at()),
-                        run.at(), "scheduledMillis=" + run.fact().scheduledMillis(), () -> "no attempt has finished " + run.fact());
+                        run.at(),
+                        "scheduledMillis=" + run.fact().scheduledMillis(),
+                        () -> "no attempt has finished " + run.fact());
     }
 
     private static void pausedJobStaysPaused(History history, Checks checks) {
         for (Call<JobWorkload.Pause> pause : history.calls(JobWorkload.Pause.class)) {
             if (!pause.succeeded()) continue;
             // A run that is starting goes on, also after its process was frozen.
-            List<Event<Begins>> later = runs(history, JobWorkload.PAUSED).stream().filter(run -> run.at() > pause.endedAt()).skip(1).toList();
+            List<Event<Begins>> later = runs(history, JobWorkload.PAUSED).stream()
+                    .filter(run -> run.at() > pause.endedAt())
+                    .skip(1)
+                    .toList();
             double at = later.isEmpty() ? history.now() : later.getFirst().at();
             checks.require(
                     later.isEmpty()
-                            || Excuse.LOST_JOB_RECORD.applies(checks, !Quorums.hasArbiter(history, at) && mayHaveLostRecord(history, pause.endedAt(), at))
+                            || Excuse.LOST_JOB_RECORD.applies(
+                                    checks,
+                                    !Quorums.hasArbiter(history, at) && mayHaveLostRecord(history, pause.endedAt(), at))
                             || Quorums.excusesTwoOwners(history, checks, at),
-                    at, JobWorkload.PAUSED, () -> "the job runs, although " + pause);
+                    at,
+                    JobWorkload.PAUSED,
+                    () -> "the job runs, although " + pause);
         }
     }
 
     private static void runIsDoneOrReported(History history, Checks checks) {
         List<Event<Begins>> runs = runs(history, JobWorkload.NIGHTLY);
         double end = history.now();
-        if (runs.isEmpty() || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end)) return;
+        if (runs.isEmpty()
+                || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end))
+            return;
         Event<Begins> last = runs.getLast();
         Outcome outcome = outcome(ends(history, JobWorkload.NIGHTLY), last);
         if (last.at() < end - History.EVENTUALLY)
-            checks.require(outcome == Outcome.DONE || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end), end, JobWorkload.NIGHTLY,
-                    () -> "the last run, on " + last.instance() + ", " + (outcome == Outcome.THREW ? "has thrown" : LOST) + ", and nobody reports that");
+            checks.require(
+                    outcome == Outcome.DONE
+                            || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end),
+                    end,
+                    JobWorkload.NIGHTLY,
+                    () -> "the last run, on " + last.instance() + ", "
+                            + (outcome == Outcome.THREW ? "has thrown" : LOST) + ", and nobody reports that");
     }
 
     private static void retryGoesElsewhere(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         Map<List<Object>, Event<Ends>> ends = ends(history, JobWorkload.RETRIED);
         Map<Long, List<Event<Begins>>> attempts = new TreeMap<>();
-        for (Event<Begins> run : runs(history, JobWorkload.RETRIED)) attempts.computeIfAbsent(run.fact().scheduledMillis(), millis -> new ArrayList<>()).add(run);
+        for (Event<Begins> run : runs(history, JobWorkload.RETRIED))
+            attempts.computeIfAbsent(run.fact().scheduledMillis(), millis -> new ArrayList<>())
+                    .add(run);
         for (List<Event<Begins>> runs : attempts.values()) {
             Event<Begins> first = runs.getFirst();
             List<Event<Begins>> early = runs.subList(0, Math.min(runs.size(), ATTEMPTS_ON_ONE_MEMBER));
             double at = early.getLast().at();
-            boolean hasOther = sessions.stream().anyMatch(session -> session.owner != first.instance() && session.from <= first.at() && session.to > at);
+            boolean hasOther = sessions.stream()
+                    .anyMatch(session ->
+                            session.owner != first.instance() && session.from <= first.at() && session.to > at);
             if (outcome(ends, first) == Outcome.THREW && hasOther)
-                checks.require(early.size() < ATTEMPTS_ON_ONE_MEMBER || early.stream().anyMatch(run -> run.instance() != first.instance()),
-                        first.at(), "scheduledMillis=" + first.fact().scheduledMillis(), () -> "three attempts in a row go to " + first.instance() + ", on which the job throws");
+                checks.require(
+                        early.size() < ATTEMPTS_ON_ONE_MEMBER
+                                || early.stream().anyMatch(run -> run.instance() != first.instance()),
+                        first.at(),
+                        "scheduledMillis=" + first.fact().scheduledMillis(),
+                        () -> "three attempts in a row go to " + first.instance() + ", on which the job throws");
         }
     }
 }

@@ -42,7 +42,12 @@ final class JobWorkload implements Workload {
         if (!instance.pod().isParticipant()) return;
         Duration period = Duration.ofSeconds(PERIOD);
         schedule(instance, ONCE, Schedule.fixedRate(period), JobOptions.DEFAULT, 1);
-        schedule(instance, RETRIED, Schedule.fixedRate(period.multipliedBy(2)), JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)), 7);
+        schedule(
+                instance,
+                RETRIED,
+                Schedule.fixedRate(period.multipliedBy(2)),
+                JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)),
+                7);
         schedule(instance, PAUSED, Schedule.fixedRate(period), JobOptions.DEFAULT, 0);
         schedule(instance, NIGHTLY, Schedule.cron("0 0 29 2 *", ZoneOffset.UTC), JobOptions.DEFAULT, 30);
     }
@@ -50,7 +55,10 @@ final class JobWorkload implements Workload {
     private void schedule(Instance instance, String job, Schedule schedule, JobOptions options, double longestSeconds) {
         GroupWorkload.group(instance).jobs().schedule(job, schedule, options, run -> {
             instance.record(new Begins(job, run.scheduledTime().toEpochMilli(), run.attempt(), run.fencingToken()));
-            Claims.Claim claim = claims.add(instance, job, () -> run.isCancelled() ? OptionalLong.empty() : OptionalLong.of(run.fencingToken()));
+            Claims.Claim claim = claims.add(
+                    instance,
+                    job,
+                    () -> run.isCancelled() ? OptionalLong.empty() : OptionalLong.of(run.fencingToken()));
             Outcome outcome = Outcome.THREW;
             try {
                 RpcWorkload.misbehave(instance);
@@ -58,7 +66,8 @@ final class JobWorkload implements Workload {
                 if (seconds > 0.5) instance.sleep(seconds);
                 outcome = Outcome.DONE;
             } catch (IllegalStateException e) {
-                if (!run.isCancelled() || instance.random().nextInt(4) == 0) throw e; // most tasks just return when they are cancelled
+                if (!run.isCancelled() || instance.random().nextInt(4) == 0)
+                    throw e; // most tasks just return when they are cancelled
             } finally {
                 claims.remove(claim);
                 instance.record(new Ends(job, run.fencingToken(), run.isCancelled() ? Outcome.CANCELLED : outcome));
@@ -72,12 +81,14 @@ final class JobWorkload implements Workload {
         History history = instance.history();
         if (!hasPaused && !history.events(Begins.class).isEmpty()) {
             hasPaused = true;
-            instance.call(new Pause(), () -> GroupWorkload.group(instance).jobs().pause(PAUSED));
+            instance.call(
+                    new Pause(), () -> GroupWorkload.group(instance).jobs().pause(PAUSED));
         }
         // Rarely, so that a run which is lost is often the last one.
         if (hasPaused && history.now() >= nextTriggerAt) {
             nextTriggerAt = history.now() + instance.random().nextDouble(30, 300);
-            instance.call(new Trigger(), () -> GroupWorkload.group(instance).jobs().trigger(NIGHTLY));
+            instance.call(
+                    new Trigger(), () -> GroupWorkload.group(instance).jobs().trigger(NIGHTLY));
         }
     }
 

@@ -16,45 +16,85 @@ import java.util.function.BiPredicate;
  * violates and by the situation in which it does, so that any other violation of those invariants still fails a search.
  */
 public record KnownFault(String name, Set<String> invariants, BiPredicate<History, Checks.Violation> situation) {
-    private static final Set<String> EXCLUSION =
-            Set.of("single-owner", "token-grows", "mutual-exclusion", "occurrence-starts-once", "limit-holds", "paused-job-stays-paused");
+    private static final Set<String> EXCLUSION = Set.of(
+            "single-owner",
+            "token-grows",
+            "mutual-exclusion",
+            "occurrence-starts-once",
+            "limit-holds",
+            "paused-job-stays-paused");
 
     /** In the order in which they are tried. {@code docs/reference/guarantees.md} has a sentence for each. */
     public static final List<KnownFault> ALL = List.of(
-            new KnownFault("slow-arbiter-stalls-takeover", Set.of("arbiter-restores-owners"), during(Cause.SLOW_ARBITER)),
+            new KnownFault(
+                    "slow-arbiter-stalls-takeover", Set.of("arbiter-restores-owners"), during(Cause.SLOW_ARBITER)),
             new KnownFault("stuck-pods-stall-takeover", Set.of("arbiter-restores-owners"), during(Cause.STUCK_PODS)),
-            new KnownFault("vanished-ring-stalls-takeover", Set.of("arbiter-restores-owners", "every-key-owned"),
-                    (history, violation) -> !history.setup().hasSeedProvider() && violation.message().contains("it may still run at")),
-            new KnownFault("idle-peer-costs-lease", Set.of("others-cost-no-lease"),
-                    (history, violation) -> Quorums.hasLostQuorum(history, violation.at(), violation.at() + LockInvariants.WATCHED * history.setup().slowness())),
+            new KnownFault(
+                    "vanished-ring-stalls-takeover",
+                    Set.of("arbiter-restores-owners", "every-key-owned"),
+                    (history, violation) -> !history.setup().hasSeedProvider()
+                            && violation.message().contains("it may still run at")),
+            new KnownFault(
+                    "idle-peer-costs-lease",
+                    Set.of("others-cost-no-lease"),
+                    (history, violation) -> Quorums.hasLostQuorum(
+                            history,
+                            violation.at(),
+                            violation.at()
+                                    + LockInvariants.WATCHED * history.setup().slowness())),
             new KnownFault("added-arbiter-splits-ring", EXCLUSION, KnownFault::wasArbiterHalfAdded),
             new KnownFault("other-arbiter-splits-ring", EXCLUSION, recently(Cause.MISCONFIGURATION)),
             new KnownFault("wrong-size-stops-ring", Set.of("arbiter-restores-owners"), during(Cause.MISCONFIGURATION)),
-            new KnownFault("new-epoch-repeats-occurrence", Set.of("occurrence-starts-once"), KnownFault::wasSeparatedRecently),
-            new KnownFault("lost-run-is-silent", Set.of("run-is-done-or-reported"),
+            new KnownFault(
+                    "new-epoch-repeats-occurrence", Set.of("occurrence-starts-once"), KnownFault::wasSeparatedRecently),
+            new KnownFault(
+                    "lost-run-is-silent",
+                    Set.of("run-is-done-or-reported"),
                     (history, violation) -> violation.message().contains(JobInvariants.LOST)),
-            new KnownFault("full-stop-forgets-jobs", Set.of("paused-job-stays-paused", "run-is-done-or-reported"),
+            new KnownFault(
+                    "full-stop-forgets-jobs",
+                    Set.of("paused-job-stays-paused", "run-is-done-or-reported"),
                     (history, violation) -> JobInvariants.mayHaveLostRecord(history, 0, violation.at())),
             new KnownFault("retries-stay-on-sick-member", Set.of("retry-goes-elsewhere"), during(Cause.THROWING_CODE)),
-            new KnownFault("abandoned-future-keeps-lock", Set.of("free-lock-is-granted"), earlier(Cause.ABANDONED_FUTURES)),
+            new KnownFault(
+                    "abandoned-future-keeps-lock", Set.of("free-lock-is-granted"), earlier(Cause.ABANDONED_FUTURES)),
             new KnownFault("stuck-lock-is-silent", Set.of("stuck-lock-is-reported"), earlier(Cause.HANGING_CODE)),
             new KnownFault("lost-lock-closes-silently", Set.of("lost-lock-is-reported"), recently(Cause.PAUSE)),
-            new KnownFault("limiter-fails-wide-open", Set.of("limit-degrades-gradually"),
+            new KnownFault(
+                    "limiter-fails-wide-open",
+                    Set.of("limit-degrades-gradually"),
                     (history, violation) -> RateLimitInvariants.hasFallenBack(history)),
             new KnownFault("changed-limit-leaves-debt", Set.of("debt-ends-in-a-period"), earlier(Cause.ROLLOUT)),
-            new KnownFault("fold-drops-counts", Set.of("counted-once", "deleted-counts-stay-deleted"),
-                    (history, violation) -> wasEverSeparated(history) && ended(history) >= history.setup().limit(Limit.COUNTER_RUNS)),
-            new KnownFault("forgotten-delete-is-undone", Set.of("deletes-stay-deleted", "expiry-uncovers-nothing"),
-                    (history, violation) -> wasTakenForGone(history) && history.setup().limits().containsKey(Limit.REMEMBERED_DELETES)),
-            new KnownFault("longer-history-wins", Set.of("replacement-loses-nothing"), (history, violation) -> ColdStarts.wasSetAside(history)),
-            new KnownFault("small-heap-keeps-tombstones", Set.of("tombstones-are-collected"), during(Cause.MISCONFIGURATION)),
-            new KnownFault("shared-clock-expires-values", Set.of("one-machine-expires-nothing"),
+            new KnownFault(
+                    "fold-drops-counts",
+                    Set.of("counted-once", "deleted-counts-stay-deleted"),
+                    (history, violation) -> wasEverSeparated(history)
+                            && ended(history) >= history.setup().limit(Limit.COUNTER_RUNS)),
+            new KnownFault(
+                    "forgotten-delete-is-undone",
+                    Set.of("deletes-stay-deleted", "expiry-uncovers-nothing"),
+                    (history, violation) ->
+                            wasTakenForGone(history) && history.setup().limits().containsKey(Limit.REMEMBERED_DELETES)),
+            new KnownFault(
+                    "longer-history-wins",
+                    Set.of("replacement-loses-nothing"),
+                    (history, violation) -> ColdStarts.wasSetAside(history)),
+            new KnownFault(
+                    "small-heap-keeps-tombstones", Set.of("tombstones-are-collected"), during(Cause.MISCONFIGURATION)),
+            new KnownFault(
+                    "shared-clock-expires-values",
+                    Set.of("one-machine-expires-nothing"),
                     (history, violation) -> history.setup().has(Option.SHARED_MACHINES)),
-            new KnownFault("expired-values-fill-quota", Set.of("expiry-frees-quota", "expiry-leaves-nothing"), KnownFault::mayBeInMinority));
+            new KnownFault(
+                    "expired-values-fill-quota",
+                    Set.of("expiry-frees-quota", "expiry-leaves-nothing"),
+                    KnownFault::mayBeInMinority));
 
     /** Returns the known fault that explains a violation of an invariant; empty if it is a new one. */
     public static Optional<KnownFault> find(String invariant, History history, Checks.Violation violation) {
-        return ALL.stream().filter(known -> known.invariants.contains(invariant) && known.situation.test(history, violation)).findFirst();
+        return ALL.stream()
+                .filter(known -> known.invariants.contains(invariant) && known.situation.test(history, violation))
+                .findFirst();
     }
 
     private static BiPredicate<History, Checks.Violation> during(Cause cause) {
@@ -70,17 +110,25 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
     }
 
     private static boolean wasArbiterHalfAdded(History history, Checks.Violation violation) {
-        return Quorums.recentParticipants(history, violation.at()).map(instance -> instance.pod().hasArbiter()).distinct().count() > 1
+        return Quorums.recentParticipants(history, violation.at())
+                                .map(instance -> instance.pod().hasArbiter())
+                                .distinct()
+                                .count()
+                        > 1
                 && Quorums.hasWaitedForSeeds(history, violation.at())
                 && (!history.setup().hasSeedProvider()
                         || history.had(history.lastHealthy(violation.at()), violation.at(), Cause.UNLISTED_PODS)
-                        || Quorums.participants(history, violation.at()).stream().filter(instance -> !instance.pod().hasArbiter()).count() < 2);
+                        || Quorums.participants(history, violation.at()).stream()
+                                        .filter(instance -> !instance.pod().hasArbiter())
+                                        .count()
+                                < 2);
     }
 
     /** A member that is left alone cannot tell that from a minority. */
     private static boolean mayBeInMinority(History history, Checks.Violation violation) {
         return !history.isHealthy(violation.at(), violation.at())
-                || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), violation.at());
+                || HealthInvariants.isReported(
+                        history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), violation.at());
     }
 
     private static boolean wasSeparatedRecently(History history, Checks.Violation violation) {
@@ -89,11 +137,14 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
 
     /** A process that is down is apart from the others too, if its disk returns. */
     private static boolean wasEverSeparated(History history) {
-        return Quorums.wasSeparated(history, 0, history.now()) || history.setup().has(Option.DISKS);
+        return Quorums.wasSeparated(history, 0, history.now())
+                || history.setup().has(Option.DISKS);
     }
 
     private static boolean wasTakenForGone(History history) {
-        return history.setup().has(Option.DISKS) || history.setup().has(Option.EARLY_REAPING) || history.had(0, history.now(), Cause.UNLISTED_PODS);
+        return history.setup().has(Option.DISKS)
+                || history.setup().has(Option.EARLY_REAPING)
+                || history.had(0, history.now(), Cause.UNLISTED_PODS);
     }
 
     private static int ended(History history) {

@@ -40,20 +40,35 @@ final class LedgerInvariants {
 
     private static void writesSurvive(History history, Checks checks) {
         Set<String> known = new LinkedHashSet<>();
-        for (Call<Append> append : Values.ofSurvivors(history, Append.class)) known.add(append.operation().key());
-        for (Event<Saw> saw : history.events(Saw.class)) if (saw.instance().isRunning()) known.add(saw.fact().key());
-        for (Event<Restored> start : history.events(Restored.class)) if (start.instance().isRunning()) known.addAll(start.fact().keys());
+        for (Call<Append> append : Values.ofSurvivors(history, Append.class))
+            known.add(append.operation().key());
+        for (Event<Saw> saw : history.events(Saw.class))
+            if (saw.instance().isRunning()) known.add(saw.fact().key());
+        for (Event<Restored> start : history.events(Restored.class))
+            if (start.instance().isRunning()) known.addAll(start.fact().keys());
         for (Event<Contents> end : Contents.of(history, LedgerWorkload.LEDGER))
-            requireKeys(checks, known, end.fact().entries().keySet(), end, () -> ColdStarts.excusesSetAside(history, checks));
+            requireKeys(
+                    checks,
+                    known,
+                    end.fact().entries().keySet(),
+                    end,
+                    () -> ColdStarts.excusesSetAside(history, checks));
     }
 
     private static void readyMeansInSync(History history, Checks checks) {
         for (Event<Common> start : history.events(Common.class))
             for (Event<Synced> ready : history.events(Synced.class))
                 if (ready.instance() == start.instance())
-                    requireKeys(checks, start.fact().keys(), ready.fact().keys(), ready, () ->
-                            Excuse.EARLIER_NEWCOMER.applies(checks, ready.fact().keys().containsAll(vouchedFor(history, start, ready.at())))
-                                    || Excuse.COLD_START.applies(checks, ColdStarts.affected(history, start.at(), ready.at()))
+                    requireKeys(
+                            checks,
+                            start.fact().keys(),
+                            ready.fact().keys(),
+                            ready,
+                            () -> Excuse.EARLIER_NEWCOMER.applies(
+                                            checks,
+                                            ready.fact().keys().containsAll(vouchedFor(history, start, ready.at())))
+                                    || Excuse.COLD_START.applies(
+                                            checks, ColdStarts.affected(history, start.at(), ready.at()))
                                     || ColdStarts.excusesSetAside(history, checks));
     }
 
@@ -70,8 +85,13 @@ final class LedgerInvariants {
         for (Event<Common> common : history.events(Common.class))
             for (Event<Contents> end : Contents.of(history, LedgerWorkload.LEDGER)) {
                 Set<String> keys = end.fact().entries().keySet();
-                requireKeys(checks, common.fact().keys(), keys, end, () ->
-                        Excuse.EARLIER_NEWCOMER.applies(checks, keys.containsAll(vouchedFor(history, common, history.now())))
+                requireKeys(
+                        checks,
+                        common.fact().keys(),
+                        keys,
+                        end,
+                        () -> Excuse.EARLIER_NEWCOMER.applies(
+                                        checks, keys.containsAll(vouchedFor(history, common, history.now())))
                                 || Excuse.COLD_START.applies(checks, ColdStarts.happenedAfter(history, common.at())));
             }
     }
@@ -81,56 +101,73 @@ final class LedgerInvariants {
         for (Event<Restored> start : history.events(Restored.class)) {
             Set<String> flushed = new TreeSet<>();
             for (Call<Flush> flush : flushes)
-                if (flush.succeeded() && flush.caller().id() < start.instance().id() && flush.caller().pod().disk() == start.instance().pod().disk())
+                if (flush.succeeded()
+                        && flush.caller().id() < start.instance().id()
+                        && flush.caller().pod().disk() == start.instance().pod().disk())
                     flushed.add(flush.operation().key());
             requireKeys(checks, flushed, start.fact().keys(), start, () -> ColdStarts.excusesSetAside(history, checks));
         }
     }
 
-    private static void requireKeys(Checks checks, Set<String> expected, Set<String> actual, Event<?> read, BooleanSupplier isExcused) {
+    private static void requireKeys(
+            Checks checks, Set<String> expected, Set<String> actual, Event<?> read, BooleanSupplier isExcused) {
         if (expected.isEmpty()) return;
-        List<String> lacking = expected.stream().filter(key -> !actual.contains(key)).toList();
+        List<String> lacking =
+                expected.stream().filter(key -> !actual.contains(key)).toList();
         checks.require(
                 lacking.isEmpty() || isExcused.getAsBoolean(),
                 read.at(),
                 lacking.isEmpty() ? "" : lacking.getFirst(),
-                () -> read.instance() + " lacks " + lacking.size() + " of " + expected.size() + " keys, first " + lacking.getFirst());
+                () -> read.instance() + " lacks " + lacking.size() + " of " + expected.size() + " keys, first "
+                        + lacking.getFirst());
     }
 
     private static void replicationIsTrue(History history, Checks checks) {
         for (Event<Replicated> done : history.events(Replicated.class)) {
             Replicated wait = done.fact();
             Set<String> holders = new TreeSet<>(wait.holders());
-            if (!holders.containsAll(wait.members()) || !holders.containsAll(wait.live())) addFormerHolders(history, done, holders);
+            if (!holders.containsAll(wait.members()) || !holders.containsAll(wait.live()))
+                addFormerHolders(history, done, holders);
             boolean holds = holders.size() >= wait.count()
                     && switch (wait.reach()) {
-                        case ALL -> holders.containsAll(wait.members()) && holders.containsAll(olderPeers(history, done));
+                        case ALL ->
+                            holders.containsAll(wait.members()) && holders.containsAll(olderPeers(history, done));
                         case QUORUM -> 2 * wait.count() > hosts(history, wait.members());
                         case TWO -> wait.count() >= 2;
                     };
-            checks.require(holds || ColdStarts.excusesSetAside(history, checks), done.at(), wait.key(), () -> "only " + holders + " have had the key of " + wait);
+            checks.require(
+                    holds || ColdStarts.excusesSetAside(history, checks),
+                    done.at(),
+                    wait.key(),
+                    () -> "only " + holders + " have had the key of " + wait);
         }
     }
 
     /** Returns the live members that were there before the caller, and have been within reach all the time. */
     private static List<String> olderPeers(History history, Event<Replicated> done) {
         Instance caller = done.instance();
-        if (done.fact().holders().containsAll(done.fact().live()) || Quorums.wasSeparated(history, history.lastHealthy(done.at()), done.at())) return List.of();
+        if (done.fact().holders().containsAll(done.fact().live())
+                || Quorums.wasSeparated(history, history.lastHealthy(done.at()), done.at())) return List.of();
         return history.instances().stream()
-                .filter(peer -> peer.readyAt() < caller.startedAt() && peer.stoppedAt() > done.at() && done.fact().live().contains(peer.name()))
+                .filter(peer -> peer.readyAt() < caller.startedAt()
+                        && peer.stoppedAt() > done.at()
+                        && done.fact().live().contains(peer.name()))
                 .map(Instance::name)
                 .toList();
     }
 
     private static void addFormerHolders(History history, Event<Replicated> done, Set<String> holders) {
         for (Event<Saw> saw : history.events(Saw.class))
-            if (saw.at() <= done.at() && saw.fact().key().equals(done.fact().key())) holders.add(saw.instance().name());
+            if (saw.at() <= done.at() && saw.fact().key().equals(done.fact().key()))
+                holders.add(saw.instance().name());
     }
 
     /** A quorum counts addresses, so that a pod that returns under a new name is not counted twice. */
     private static long hosts(History history, List<String> names) {
         return names.stream()
-                .flatMap(name -> history.instances().stream().filter(instance -> instance.name().equals(name)).limit(1))
+                .flatMap(name -> history.instances().stream()
+                        .filter(instance -> instance.name().equals(name))
+                        .limit(1))
                 .map(instance -> instance.pod().host())
                 .distinct()
                 .count();
@@ -138,18 +175,31 @@ final class LedgerInvariants {
 
     private static void failedMembersBlockNobody(History history, Checks checks) {
         for (Call<Await> wait : history.calls(Await.class)) {
-            double end = Math.min(wait.endedAt(), wait.invokedAt() + wait.operation().timeout());
-            boolean isRejected = wait.failure().filter(failure -> failure.is(RejectedException.class)).isPresent() && history.setup().limits().containsKey(Limit.REPLICATION_WAITS);
+            double end =
+                    Math.min(wait.endedAt(), wait.invokedAt() + wait.operation().timeout());
+            boolean isRejected = wait.failure()
+                            .filter(failure -> failure.is(RejectedException.class))
+                            .isPresent()
+                    && history.setup().limits().containsKey(Limit.REPLICATION_WAITS);
             if (wait.operation().reach() != Reach.QUORUM && history.isHealthy(wait.invokedAt(), end) && !isRejected)
-                checks.require(wait.succeeded() || Excuse.MINORITY_WAITS.applies(checks, hasLostHalf(history, wait.invokedAt())), wait.invokedAt(), wait.operation().key(), wait::toString);
+                checks.require(
+                        wait.succeeded()
+                                || Excuse.MINORITY_WAITS.applies(checks, hasLostHalf(history, wait.invokedAt())),
+                        wait.invokedAt(),
+                        wait.operation().key(),
+                        wait::toString);
         }
     }
 
     /** Returns whether as many members have crashed as now run, and neither they nor others have taken their places. */
     private static boolean hasLostHalf(History history, double at) {
-        long running = history.instances().stream().filter(instance -> instance.wasAwake(at, at)).count();
+        long running = history.instances().stream()
+                .filter(instance -> instance.wasAwake(at, at))
+                .count();
         long before = history.disturbances(0, at, Cause.CRASH).stream()
-                .mapToLong(crash -> history.instances().stream().filter(instance -> instance.startedAt() <= crash.from() && instance.endedAt() >= crash.from()).count())
+                .mapToLong(crash -> history.instances().stream()
+                        .filter(instance -> instance.startedAt() <= crash.from() && instance.endedAt() >= crash.from())
+                        .count())
                 .max()
                 .orElse(0);
         return 2 * running <= before;
@@ -164,7 +214,11 @@ final class LedgerInvariants {
                         && append.operation().bytes() == 0
                         && append.invokedAt() > start.from()
                         && append.invokedAt() < start.from() + HandoffInvariants.JOIN_SECONDS - 1)
-                    checks.require(append.succeeded() && append.endedAt() - append.invokedAt() < 1, append.invokedAt(), append.operation().key(), append::toString);
+                    checks.require(
+                            append.succeeded() && append.endedAt() - append.invokedAt() < 1,
+                            append.invokedAt(),
+                            append.operation().key(),
+                            append::toString);
         }
     }
 }

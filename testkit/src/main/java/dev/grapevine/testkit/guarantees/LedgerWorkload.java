@@ -35,7 +35,8 @@ final class LedgerWorkload implements Workload {
     record Await(String key, Reach reach, double timeout) implements Call.Timed {}
 
     /** A wait has completed, and the key was readable on the holders. The caller lists these members as live. */
-    record Replicated(String key, Reach reach, int count, List<String> members, Set<String> holders, List<String> live) {}
+    record Replicated(
+            String key, Reach reach, int count, List<String> members, Set<String> holders, List<String> live) {}
 
     record Flush(String key, double timeout) implements Call.Timed {}
 
@@ -53,11 +54,18 @@ final class LedgerWorkload implements Workload {
 
     @Override
     public void start(Instance instance) {
-        List<Instance> ready = instance.history().running().stream().filter(other -> other.isReady() && !other.node().isClosed()).toList();
+        List<Instance> ready = instance.history().running().stream()
+                .filter(other -> other.isReady() && !other.node().isClosed())
+                .toList();
         if (!ready.isEmpty()) {
             Set<String> common = keys(ready.getFirst());
             for (Instance other : ready) common.retainAll(keys(other));
-            instance.record(new Common(common, ready.stream().mapToLong(other -> other.node().state().status().usedBytes()).max().orElse(0)));
+            instance.record(new Common(
+                    common,
+                    ready.stream()
+                            .mapToLong(other -> other.node().state().status().usedBytes())
+                            .max()
+                            .orElse(0)));
         }
         if (instance.pod().disk() != Pod.NO_DISK) instance.record(new Restored(keys(instance)));
         map(instance).onChange(change -> {
@@ -74,11 +82,13 @@ final class LedgerWorkload implements Workload {
         // The ledger only grows, which must not look like a leak after hours.
         if (instance.random().nextInt(instance.history().setup().has(Option.REAL_PROCESSES) ? 15 : 3) > 0) return;
         Reach reach = instance.pick(List.of(Reach.values()));
-        boolean flushes = instance.pod().disk() != Pod.NO_DISK && instance.random().nextInt(3) == 0;
+        boolean flushes =
+                instance.pod().disk() != Pod.NO_DISK && instance.random().nextInt(3) == 0;
         String key = instance.unique("k");
         append(instance, key, Values.padding(instance, 20)).thenAccept(write -> {
             await(instance, key, write, reach);
-            if (flushes) instance.call(new Flush(key, WAIT_TIMEOUT), instance.node().state()::flush);
+            if (flushes)
+                instance.call(new Flush(key, WAIT_TIMEOUT), instance.node().state()::flush);
         });
     }
 
@@ -115,8 +125,15 @@ final class LedgerWorkload implements Workload {
                 .thenAccept(result -> {
                     if (instance.history().setup().has(Option.REAL_PROCESSES)) return;
                     Set<String> holders = new TreeSet<>();
-                    for (Instance other : instance.history().running()) if (map(other).get(key).isPresent()) holders.add(other.name());
-                    instance.record(new Replicated(key, reach, result.count(), result.members(), holders, MemberWorkload.liveMembers(instance)));
+                    for (Instance other : instance.history().running())
+                        if (map(other).get(key).isPresent()) holders.add(other.name());
+                    instance.record(new Replicated(
+                            key,
+                            reach,
+                            result.count(),
+                            result.members(),
+                            holders,
+                            MemberWorkload.liveMembers(instance)));
                 });
     }
 

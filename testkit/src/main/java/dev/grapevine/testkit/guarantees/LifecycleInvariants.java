@@ -53,27 +53,43 @@ final class LifecycleInvariants {
 
     private static void membersConverge(History history, Checks checks) {
         for (Period recovery : history.recoveries())
-            checks.require(recovery.to() != History.NEVER, recovery.from() + Run.RECOVERY, "Alarms",
+            checks.require(
+                    recovery.to() != History.NEVER,
+                    recovery.from() + Run.RECOVERY,
+                    "Alarms",
                     () -> "ten minutes after the last fault, a member is not ready or has a wrong list");
     }
 
     private static void noOperator(History history, Checks checks) {
         for (Period recovery : history.recoveries()) {
-            Optional<Event<Lifecycle.Unblocked>> help = history.events(Lifecycle.Unblocked.class).stream().filter(event -> recovery.overlaps(event.at(), event.at())).findFirst();
-            checks.require(help.isEmpty() || Excuse.FAILED_HOLDERS.applies(checks, !history.setup().hasSeedProvider() && hadNoReadyPeer(history, help.orElseThrow())),
-                    help.map(Event::at).orElse(recovery.from()), "InitialSync",
-                    () -> help.orElseThrow().instance() + " is not ready until an operator removes " + help.orElseThrow().fact().members());
+            Optional<Event<Lifecycle.Unblocked>> help = history.events(Lifecycle.Unblocked.class).stream()
+                    .filter(event -> recovery.overlaps(event.at(), event.at()))
+                    .findFirst();
+            checks.require(
+                    help.isEmpty()
+                            || Excuse.FAILED_HOLDERS.applies(
+                                    checks,
+                                    !history.setup().hasSeedProvider() && hadNoReadyPeer(history, help.orElseThrow())),
+                    help.map(Event::at).orElse(recovery.from()),
+                    "InitialSync",
+                    () -> help.orElseThrow().instance() + " is not ready until an operator removes "
+                            + help.orElseThrow().fact().members());
         }
     }
 
     private static boolean hadNoReadyPeer(History history, Event<?> event) {
-        return history.instances().stream().noneMatch(other -> other.readyAt() < event.at() - History.EVENTUALLY && other.endedAt() > event.at());
+        return history.instances().stream()
+                .noneMatch(other -> other.readyAt() < event.at() - History.EVENTUALLY && other.endedAt() > event.at());
     }
 
     private static void noFalseFailure(History history, Checks checks) {
         for (Event<DeclaredFailed> failure : history.events(DeclaredFailed.class))
-            checks.require(!history.isHealthy(failure.at(), failure.at()), failure.at(), failure.fact().member(),
-                    () -> failure.instance() + " declares " + failure.fact().member() + " failed, although nothing is wrong");
+            checks.require(
+                    !history.isHealthy(failure.at(), failure.at()),
+                    failure.at(),
+                    failure.fact().member(),
+                    () -> failure.instance() + " declares " + failure.fact().member()
+                            + " failed, although nothing is wrong");
     }
 
     private static void stableGeneration(History history, Checks checks) {
@@ -84,33 +100,48 @@ final class LifecycleInvariants {
             // It is enough to be one ahead. A process that ended at once may not have shown its last generation.
             long overtaken = history.instances().stream()
                     .filter(other -> other.id() < instance.id() && other.name().equals(instance.name()))
-                    .mapToLong(other -> other.isReady() ? current.getOrDefault(other, Long.MAX_VALUE - 1) : Long.MAX_VALUE - 1)
+                    .mapToLong(other ->
+                            other.isReady() ? current.getOrDefault(other, Long.MAX_VALUE - 1) : Long.MAX_VALUE - 1)
                     .max()
                     .orElse(0);
             boolean hadToOvertake = event.fact().generation() <= overtaken + 1;
-            checks.require(before == null || hadToOvertake || ColdStarts.excusesSetAside(history, checks), event.at(), instance.name(),
-                    () -> instance + " changes its generation from " + before + " to " + event.fact().generation());
+            checks.require(
+                    before == null || hadToOvertake || ColdStarts.excusesSetAside(history, checks),
+                    event.at(),
+                    instance.name(),
+                    () -> instance + " changes its generation from " + before + " to "
+                            + event.fact().generation());
         }
     }
 
     private static void coldStartIsReady(History history, Checks checks) {
         for (Call<Lifecycle.InitialSync> sync : history.calls(Lifecycle.InitialSync.class)) {
-            boolean isUndisturbed = history.disturbances(0, sync.endedAt()).stream().allMatch(disturbance -> disturbance.cause() == Cause.START);
-            if (sync.caller().id() < history.setup().members() && isUndisturbed && !history.setup().has(Option.REAL_PROCESSES))
+            boolean isUndisturbed = history.disturbances(0, sync.endedAt()).stream()
+                    .allMatch(disturbance -> disturbance.cause() == Cause.START);
+            if (sync.caller().id() < history.setup().members()
+                    && isUndisturbed
+                    && !history.setup().has(Option.REAL_PROCESSES))
                 checks.require(sync.succeeded(), sync.invokedAt(), sync.caller().toString(), sync::toString);
         }
     }
 
     private static void newcomersBecomeReady(History history, Checks checks) {
-        boolean isSlow = history.setup().has(Option.SLOW_REPLICATION) && (history.setup().has(Option.LARGE_VALUES) || history.setup().has(Option.BURSTS));
+        boolean isSlow = history.setup().has(Option.SLOW_REPLICATION)
+                && (history.setup().has(Option.LARGE_VALUES) || history.setup().has(Option.BURSTS));
         for (Disturbance start : history.disturbances(Cause.START))
             for (Call<Lifecycle.InitialSync> sync : history.calls(Lifecycle.InitialSync.class)) {
-                double seconds = Math.min(sync.endedAt() - sync.invokedAt(), sync.operation().timeout());
+                double seconds = Math.min(
+                        sync.endedAt() - sync.invokedAt(), sync.operation().timeout());
                 if (sync.invokedAt() != start.from() || !history.isAlone(start, seconds)) continue;
                 // Under the limit, the transfer takes turns with the source's other replication.
-                long bytes = history.events(LedgerWorkload.Common.class).stream().filter(common -> common.instance() == sync.caller()).mapToLong(common -> common.fact().bytes()).sum();
-                if (!isSlow || 2 * bytes / SLOW_BYTES_PER_SECOND < sync.operation().timeout())
-                    checks.require(sync.succeeded(), sync.invokedAt(), sync.caller().toString(), sync::toString);
+                long bytes = history.events(LedgerWorkload.Common.class).stream()
+                        .filter(common -> common.instance() == sync.caller())
+                        .mapToLong(common -> common.fact().bytes())
+                        .sum();
+                if (!isSlow
+                        || 2 * bytes / SLOW_BYTES_PER_SECOND < sync.operation().timeout())
+                    checks.require(
+                            sync.succeeded(), sync.invokedAt(), sync.caller().toString(), sync::toString);
             }
     }
 
@@ -118,31 +149,48 @@ final class LifecycleInvariants {
         double slack = history.setup().has(Option.REAL_PROCESSES) ? REAL_SLACK_SECONDS : 0.01;
         for (Call<Call.Timed> wait : history.calls(Call.Timed.class)) {
             double deadline = wait.invokedAt() + wait.operation().timeout() * SLACK + slack;
-            for (Period freeze : wait.caller().freezes()) if (freeze.overlaps(wait.invokedAt(), deadline)) deadline += freeze.seconds();
+            for (Period freeze : wait.caller().freezes())
+                if (freeze.overlaps(wait.invokedAt(), deadline)) deadline += freeze.seconds();
             if (deadline < Math.min(history.now(), wait.caller().endedAt()) || wait.endedAt() <= deadline)
-                checks.require(wait.endedAt() <= deadline, wait.invokedAt(), wait.operation().toString(), () -> wait + " at " + wait.endedAt() + " s");
+                checks.require(
+                        wait.endedAt() <= deadline,
+                        wait.invokedAt(),
+                        wait.operation().toString(),
+                        () -> wait + " at " + wait.endedAt() + " s");
         }
     }
 
     private static void timeoutsNameTheMissing(History history, Checks checks) {
         Map<Instance, Double> joinedAt = new HashMap<>();
-        for (Event<MemberWorkload.Joined> joined : history.events(MemberWorkload.Joined.class)) joinedAt.put(joined.instance(), joined.at());
+        for (Event<MemberWorkload.Joined> joined : history.events(MemberWorkload.Joined.class))
+            joinedAt.put(joined.instance(), joined.at());
         for (Call<Call.Timed> wait : history.calls(Call.Timed.class)) {
-            if (wait.operation() instanceof LockWorkload.Acquire || joinedAt.getOrDefault(wait.caller(), History.NEVER) >= wait.invokedAt()) continue;
-            wait.failure().filter(failure -> failure.is(ClusterTimeoutException.class)).ifPresent(timeout -> checks.require(
-                    timeout.missing().isEmpty()
-                            ? Excuse.SILENT_SEEDS.applies(checks, timeout.message().contains("seed"))
-                            : timeout.message().contains(timeout.missing().getFirst()),
-                    wait.endedAt(), wait.operation().toString(), wait::toString));
+            if (wait.operation() instanceof LockWorkload.Acquire
+                    || joinedAt.getOrDefault(wait.caller(), History.NEVER) >= wait.invokedAt()) continue;
+            wait.failure()
+                    .filter(failure -> failure.is(ClusterTimeoutException.class))
+                    .ifPresent(timeout -> checks.require(
+                            timeout.missing().isEmpty()
+                                    ? Excuse.SILENT_SEEDS.applies(
+                                            checks, timeout.message().contains("seed"))
+                                    : timeout.message()
+                                            .contains(timeout.missing().getFirst()),
+                            wait.endedAt(),
+                            wait.operation().toString(),
+                            wait::toString));
         }
     }
 
     private static void healthyCloseLeavesNothing(History history, Checks checks) {
         for (Disturbance leave : history.disturbances(Cause.LEAVE))
             for (Event<Lifecycle.Left> left : history.events(Lifecycle.Left.class)) {
-                boolean hasPeer = history.instances().stream().anyMatch(other -> other.wasAwake(leave.from(), leave.to()));
+                boolean hasPeer =
+                        history.instances().stream().anyMatch(other -> other.wasAwake(leave.from(), leave.to()));
                 if (leave.hits(left.instance()) && hasPeer && history.isAlone(leave, leave.to() - leave.from()))
-                    checks.require(left.fact().unconfirmed().isEmpty(), left, () -> left.instance() + " leaves " + left.fact().unconfirmed());
+                    checks.require(
+                            left.fact().unconfirmed().isEmpty(),
+                            left,
+                            () -> left.instance() + " leaves " + left.fact().unconfirmed());
             }
     }
 
@@ -151,30 +199,49 @@ final class LifecycleInvariants {
             if (!left.fact().unconfirmed().isEmpty()) continue;
             Instance leaver = left.instance();
             Set<String> handedOver = new HashSet<>();
-            for (Event<LedgerWorkload.Saw> saw : history.events(LedgerWorkload.Saw.class)) if (saw.instance() != leaver) handedOver.add(saw.fact().key());
+            for (Event<LedgerWorkload.Saw> saw : history.events(LedgerWorkload.Saw.class))
+                if (saw.instance() != leaver) handedOver.add(saw.fact().key());
             for (Event<TopicWorkload.Received> received : history.events(TopicWorkload.Received.class))
-                if (received.instance() != leaver) handedOver.add(received.fact().message());
-            BiConsumer<String, Double> check = (item, at) ->
-                    checks.require(handedOver.contains(item), at, item, () -> "no other member got " + item + ", and " + leaver + " reports nothing when it leaves");
+                if (received.instance() != leaver)
+                    handedOver.add(received.fact().message());
+            BiConsumer<String, Double> check = (item, at) -> checks.require(
+                    handedOver.contains(item),
+                    at,
+                    item,
+                    () -> "no other member got " + item + ", and " + leaver + " reports nothing when it leaves");
             for (Call<LedgerWorkload.Append> append : history.calls(LedgerWorkload.Append.class))
-                if (append.caller() == leaver && append.succeeded()) check.accept(append.operation().key(), append.invokedAt());
+                if (append.caller() == leaver && append.succeeded())
+                    check.accept(append.operation().key(), append.invokedAt());
             for (Event<TopicWorkload.Published> published : history.events(TopicWorkload.Published.class))
-                if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE)) check.accept(published.fact().message(), published.at());
+                if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
+                    check.accept(published.fact().message(), published.at());
         }
     }
 
     private static void noAccidentalMerge(History history, Checks checks) {
         List<Event<ForeignPods.Merged>> merges = history.events(ForeignPods.Merged.class);
         for (Event<ForeignPods.AddressReused> reuse : history.events(ForeignPods.AddressReused.class))
-            checks.require(merges.isEmpty(), merges.isEmpty() ? reuse.at() : merges.getFirst().at(), "AddressReused", () -> merges.getFirst().fact().evidence());
+            checks.require(
+                    merges.isEmpty(),
+                    merges.isEmpty() ? reuse.at() : merges.getFirst().at(),
+                    "AddressReused",
+                    () -> merges.getFirst().fact().evidence());
     }
 
     private static void noGrowth(History history, Checks checks) {
-        Map<Boolean, List<Lifecycle.Idle>> nights = history.events(Lifecycle.Idle.class).stream().map(Event::fact).collect(Collectors.partitioningBy(Lifecycle.Idle::isLastNight));
+        Map<Boolean, List<Lifecycle.Idle>> nights = history.events(Lifecycle.Idle.class).stream()
+                .map(Event::fact)
+                .collect(Collectors.partitioningBy(Lifecycle.Idle::isLastNight));
         List<Lifecycle.Idle> first = nights.getOrDefault(false, List.of());
         List<Lifecycle.Idle> last = nights.getOrDefault(true, List.of());
         if (first.isEmpty() || last.size() != first.size() || history.had(0, history.now(), Cause.ROLLOUT)) return;
-        for (ToLongFunction<Lifecycle.Idle> value : List.<ToLongFunction<Lifecycle.Idle>>of(Lifecycle.Idle::heapBytes, Lifecycle.Idle::bytesPerSecond))
-            checks.require(last.stream().mapToLong(value).sum() <= MAX_GROWTH * first.stream().mapToLong(value).sum(), history.now(), "Idle", () -> first + " have become " + last);
+        for (ToLongFunction<Lifecycle.Idle> value :
+                List.<ToLongFunction<Lifecycle.Idle>>of(Lifecycle.Idle::heapBytes, Lifecycle.Idle::bytesPerSecond))
+            checks.require(
+                    last.stream().mapToLong(value).sum()
+                            <= MAX_GROWTH * first.stream().mapToLong(value).sum(),
+                    history.now(),
+                    "Idle",
+                    () -> first + " have become " + last);
     }
 }

@@ -26,7 +26,14 @@ final class LockInvariants {
     private static final double STUCK = 180;
 
     private static final Set<Cause> OF_ONE_PROCESS = EnumSet.of(
-            Cause.START, Cause.LEAVE, Cause.CRASH, Cause.PAUSE, Cause.STUCK_PODS, Cause.SLOW_LISTENERS, Cause.THROWING_CODE, Cause.ABANDONED_FUTURES);
+            Cause.START,
+            Cause.LEAVE,
+            Cause.CRASH,
+            Cause.PAUSE,
+            Cause.STUCK_PODS,
+            Cause.SLOW_LISTENERS,
+            Cause.THROWING_CODE,
+            Cause.ABANDONED_FUTURES);
 
     static final List<Invariant> ALL = List.of(
             new Invariant("mutual-exclusion", LockInvariants::mutualExclusion),
@@ -47,9 +54,17 @@ final class LockInvariants {
     private static void freeLockIsGranted(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         for (Call<LockWorkload.Acquire> call : history.calls(LockWorkload.Acquire.class)) {
-            boolean isRejected = call.failure().filter(failure -> failure.is(RejectedException.class)).isPresent() && history.setup().limits().containsKey(Limit.LOCKS_PER_MEMBER);
-            if (call.operation().lock().equals(LockWorkload.QUICK) && !isRejected
-                    && GroupWorkload.isAvailable(history, sessions, call.invokedAt(), call.invokedAt() + call.operation().timeout()))
+            boolean isRejected = call.failure()
+                            .filter(failure -> failure.is(RejectedException.class))
+                            .isPresent()
+                    && history.setup().limits().containsKey(Limit.LOCKS_PER_MEMBER);
+            if (call.operation().lock().equals(LockWorkload.QUICK)
+                    && !isRejected
+                    && GroupWorkload.isAvailable(
+                            history,
+                            sessions,
+                            call.invokedAt(),
+                            call.invokedAt() + call.operation().timeout()))
                 checks.require(call.succeeded(), call.invokedAt(), LockWorkload.QUICK, call::toString);
         }
     }
@@ -62,42 +77,67 @@ final class LockInvariants {
             double at = fault.from();
             double since = history.lastHealthy(at);
             List<Disturbance> all = history.disturbances(since, at + watched);
-            if (since == 0 || at + watched > history.now() || !all.stream().allMatch(other -> OF_ONE_PROCESS.contains(other.cause()))) continue;
+            if (since == 0
+                    || at + watched > history.now()
+                    || !all.stream().allMatch(other -> OF_ONE_PROCESS.contains(other.cause()))) continue;
             if (!Quorums.hasArbiter(history, at) && Quorums.hasLostQuorum(history, at, at + watched)) continue;
             for (Tenure session : sessions)
                 if (session.covers(at - 1e-6) && session.owner.wasAwake(since, at + watched))
-                    checks.require(session.to >= at + watched, at, session.resource,
-                            () -> "the healthy " + session.owner + " loses its locks and its runs at " + session.to + " s");
+                    checks.require(
+                            session.to >= at + watched,
+                            at,
+                            session.resource,
+                            () -> "the healthy " + session.owner + " loses its locks and its runs at " + session.to
+                                    + " s");
         }
     }
 
     /** A lease that another process has had by the time it is closed was lost. */
     private static void lostLockIsReported(History history, Checks checks) {
         Map<String, List<Tenure>> tenures = Tenure.byResource(history, LockWorkload.PREFIX);
-        Set<LockWorkload.ToldLost> told = history.events(LockWorkload.ToldLost.class).stream().map(Event::fact).collect(Collectors.toSet());
+        Set<LockWorkload.ToldLost> told = history.events(LockWorkload.ToldLost.class).stream()
+                .map(Event::fact)
+                .collect(Collectors.toSet());
         Map<String, Integer> next = new HashMap<>();
         Map<String, Long> highest = new HashMap<>();
         for (Event<LockWorkload.Closed> closed : history.events(LockWorkload.Closed.class)) {
             String lock = closed.fact().lock();
             List<Tenure> holds = tenures.getOrDefault(lock, List.of());
-            for (int i = next.getOrDefault(lock, 0); i < holds.size() && holds.get(i).from < closed.at(); next.put(lock, ++i)) highest.put(lock, holds.get(i).token);
-            if (highest.getOrDefault(lock, 0L) > closed.fact().token() && closed.instance().stoppedAt() > closed.at() + 1)
+            for (int i = next.getOrDefault(lock, 0);
+                    i < holds.size() && holds.get(i).from < closed.at();
+                    next.put(lock, ++i)) highest.put(lock, holds.get(i).token);
+            if (highest.getOrDefault(lock, 0L) > closed.fact().token()
+                    && closed.instance().stoppedAt() > closed.at() + 1)
                 checks.require(
-                        told.contains(new LockWorkload.ToldLost(lock, closed.fact().token())) || Quorums.excusesTwoOwners(history, checks, closed.at()),
-                        closed.at(), lock, () -> closed.instance() + " closes " + lock + ", which another has had meanwhile, and is told nothing");
+                        told.contains(new LockWorkload.ToldLost(
+                                        lock, closed.fact().token()))
+                                || Quorums.excusesTwoOwners(history, checks, closed.at()),
+                        closed.at(),
+                        lock,
+                        () -> closed.instance() + " closes " + lock
+                                + ", which another has had meanwhile, and is told nothing");
         }
     }
 
     private static void stuckLockIsReported(History history, Checks checks) {
         List<Call<LockWorkload.Acquire>> calls = history.calls(LockWorkload.Acquire.class);
-        for (List<Tenure> tenures : Tenure.byResource(history, LockWorkload.PREFIX).values())
+        for (List<Tenure> tenures :
+                Tenure.byResource(history, LockWorkload.PREFIX).values())
             for (Tenure hold : tenures) {
                 double at = hold.from + STUCK;
                 if (hold.resource.equals(GroupWorkload.LEADER)) continue;
                 boolean isStuck = at < Math.min(hold.to, history.now())
-                        && calls.stream().anyMatch(call -> call.operation().lock().equals(hold.resource) && call.failure().isPresent() && call.endedAt() > hold.from && call.endedAt() < at);
-                checks.require(!isStuck || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), at), at, hold.resource,
-                        () -> hold.owner + " has held " + hold.resource + " for three minutes, others wait in vain, and nobody reports that");
+                        && calls.stream()
+                                .anyMatch(call -> call.operation().lock().equals(hold.resource)
+                                        && call.failure().isPresent()
+                                        && call.endedAt() > hold.from
+                                        && call.endedAt() < at);
+                checks.require(
+                        !isStuck || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), at),
+                        at,
+                        hold.resource,
+                        () -> hold.owner + " has held " + hold.resource
+                                + " for three minutes, others wait in vain, and nobody reports that");
             }
     }
 }

@@ -37,25 +37,35 @@ final class LockWorkload implements Workload {
         if (!instance.pod().isParticipant()) return;
         if (instance.remaining(Cause.ABANDONED_FUTURES) > 0 && random.nextBoolean()) {
             // A stage that has timed out does not run, so nobody gets a lease that is granted later.
-            GroupWorkload.group(instance).lock(QUICK).acquire(RpcWorkload.seconds(QUICK_TIMEOUT))
+            GroupWorkload.group(instance)
+                    .lock(QUICK)
+                    .acquire(RpcWorkload.seconds(QUICK_TIMEOUT))
                     .thenAccept(Lease::release)
                     .orTimeout(random.nextInt(1_000), TimeUnit.MICROSECONDS);
         } else if (random.nextInt(3) == 0) acquire(instance, QUICK, QUICK_TIMEOUT, 0.01);
         else if (random.nextBoolean())
-            acquire(instance, instance.pick(CONTENDED), random.nextDouble(0.001, 6), random.nextInt(8) == 0 ? random.nextDouble(8) : 0.02);
+            acquire(
+                    instance,
+                    instance.pick(CONTENDED),
+                    random.nextDouble(0.001, 6),
+                    random.nextInt(8) == 0 ? random.nextDouble(8) : 0.02);
     }
 
     private void acquire(Instance instance, String lock, double timeout, double seconds) {
-        instance.call(new Acquire(lock, timeout), () -> GroupWorkload.group(instance).lock(lock).acquire(RpcWorkload.seconds(timeout)))
+        instance.call(
+                        new Acquire(lock, timeout),
+                        () -> GroupWorkload.group(instance).lock(lock).acquire(RpcWorkload.seconds(timeout)))
                 .thenAccept(lease -> {
                     Claims.Claim claim = claims.add(instance, lock, lease);
                     lease.onLost(() -> instance.record(new ToldLost(lock, lease.fencingToken())));
                     if (!lock.equals(QUICK) && instance.random().nextInt(30) == 0) lease.reserve(Duration.ofSeconds(1));
-                    instance.after(lock.equals(QUICK) ? seconds : Math.max(seconds, instance.remaining(Cause.HANGING_CODE)), () -> {
-                        claims.remove(claim);
-                        instance.record(new Closed(lock, lease.fencingToken()));
-                        lease.release();
-                    });
+                    instance.after(
+                            lock.equals(QUICK) ? seconds : Math.max(seconds, instance.remaining(Cause.HANGING_CODE)),
+                            () -> {
+                                claims.remove(claim);
+                                instance.record(new Closed(lock, lease.fencingToken()));
+                                lease.release();
+                            });
                 });
     }
 

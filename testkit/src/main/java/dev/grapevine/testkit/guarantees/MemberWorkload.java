@@ -44,9 +44,13 @@ final class MemberWorkload implements Workload {
         instance.node().onMember(change -> {
             String name = change.member().name();
             if (name.equals(instance.name())) return;
-            if (name.startsWith(ForeignPods.PREFIX)) instance.record(new ForeignPods.Merged(instance + " has heard of " + name));
+            if (name.startsWith(ForeignPods.PREFIX))
+                instance.record(new ForeignPods.Merged(instance + " has heard of " + name));
             if (joined.add(instance)) instance.record(new Joined());
-            instance.record(change.kind() == MembershipEvent.Kind.FAILED ? new DeclaredFailed(name) : new Sees(name, change.kind()));
+            instance.record(
+                    change.kind() == MembershipEvent.Kind.FAILED
+                            ? new DeclaredFailed(name)
+                            : new Sees(name, change.kind()));
         });
     }
 
@@ -59,23 +63,32 @@ final class MemberWorkload implements Workload {
             if (!generation.equals(generations.put(instance, generation))) instance.record(new Generation(generation));
         });
         NodeHealth health = instance.node().health();
-        List<NodeHealth.Kind> kinds = health.reasons().stream().map(NodeHealth.Reason::kind).toList();
+        List<NodeHealth.Kind> kinds =
+                health.reasons().stream().map(NodeHealth.Reason::kind).toList();
         if (!kinds.equals(alarms.put(instance, kinds)))
-            instance.record(new Alarms(kinds, health.isCurrent(), health.reasons().stream().map(NodeHealth.Reason::message).toList()));
+            instance.record(new Alarms(
+                    kinds,
+                    health.isCurrent(),
+                    health.reasons().stream().map(NodeHealth.Reason::message).toList()));
     }
 
     @Override
     public void finish(Instance instance) {
         instance.record(new FinalHealth(
-                instance.node().health().reasons().stream().map(reason -> new Reason(reason.kind(), reason.affected(), reason.message())).toList(),
-                instance.node().members().stream().filter(member -> member.status() == Status.FAILED).count()));
+                instance.node().health().reasons().stream()
+                        .map(reason -> new Reason(reason.kind(), reason.affected(), reason.message()))
+                        .toList(),
+                instance.node().members().stream()
+                        .filter(member -> member.status() == Status.FAILED)
+                        .count()));
     }
 
     /** Returns the live members that run the workloads. */
     static List<String> liveMembers(Instance instance) {
         boolean isReal = instance.history().setup().has(Option.REAL_PROCESSES);
         return instance.node().members().stream()
-                .filter(member -> member.isLive() && (!isReal || member.tags().asMap().containsKey(Guarantees.TAG)))
+                .filter(member ->
+                        member.isLive() && (!isReal || member.tags().asMap().containsKey(Guarantees.TAG)))
                 .map(Member::name)
                 .toList();
     }

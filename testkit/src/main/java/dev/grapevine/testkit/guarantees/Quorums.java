@@ -25,7 +25,8 @@ final class Quorums {
     /** Returns the participants that ran just before a time. */
     static List<Instance> participants(History history, double at) {
         return history.instances().stream()
-                .filter(instance -> instance.pod().isParticipant() && instance.startedAt() < at && instance.stoppedAt() >= at)
+                .filter(instance ->
+                        instance.pod().isParticipant() && instance.startedAt() < at && instance.stoppedAt() >= at)
                 .toList();
     }
 
@@ -36,32 +37,40 @@ final class Quorums {
 
     static Stream<Instance> participantsBetween(History history, double from, double to) {
         return history.instances().stream()
-                .filter(instance -> instance.pod().isParticipant() && instance.startedAt() <= to && instance.endedAt() >= from);
+                .filter(instance ->
+                        instance.pod().isParticipant() && instance.startedAt() <= to && instance.endedAt() >= from);
     }
 
     static boolean hasArbiter(History history, double at) {
         List<Instance> participants = participants(history, at);
-        return !participants.isEmpty() && participants.stream().allMatch(instance -> instance.pod().hasArbiter());
+        return !participants.isEmpty()
+                && participants.stream().allMatch(instance -> instance.pod().hasArbiter());
     }
 
     /** Returns how many participants a ring needs to go on without a takeover. */
     static int quorum(History history, double at) {
         List<Instance> participants = participants(history, at);
-        int expected = Math.min(MAX_VOTERS, participants.stream().mapToInt(Quorums::expected).max().orElse(1));
+        int expected = Math.min(
+                MAX_VOTERS,
+                participants.stream().mapToInt(Quorums::expected).max().orElse(1));
         return (hasArbiter(history, at) ? Math.min(expected, participants.size()) : expected) / 2 + 1;
     }
 
     /** Returns how many participants can fail without taking a majority of the voters with them; negative if there is none. */
     static int tolerated(History history, double at) {
         List<Instance> participants = participants(history, at);
-        int expected = Math.min(MAX_VOTERS, participants.stream().mapToInt(Quorums::expected).max().orElse(1));
+        int expected = Math.min(
+                MAX_VOTERS,
+                participants.stream().mapToInt(Quorums::expected).max().orElse(1));
         return Math.min(expected, participants.size()) - quorum(history, at);
     }
 
     /** Returns whether, by the end of a period, more voters may have stopped or paused than the ring tolerated. */
     static boolean hasLostQuorum(History history, double from, double to) {
         double since = history.lastHealthy(from);
-        long missing = participantsBetween(history, since, to).filter(instance -> !instance.wasAwake(Math.max(since, instance.startedAt()), to)).count();
+        long missing = participantsBetween(history, since, to)
+                .filter(instance -> !instance.wasAwake(Math.max(since, instance.startedAt()), to))
+                .count();
         return missing > Math.min(tolerated(history, since), tolerated(history, from));
     }
 
@@ -81,8 +90,10 @@ final class Quorums {
         List<Instance> recent = recentParticipants(history, at).toList();
         boolean hasNewcomer = recent.stream().anyMatch(instance -> instance.startedAt() >= since);
         boolean hasWaited = hasWaitedForSeeds(history, at);
-        boolean hasSurplus = recent.stream().map(Instance::name).distinct().count() > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
-        boolean hasNoArbiter = recent.stream().noneMatch(instance -> instance.pod().hasArbiter());
+        boolean hasSurplus = recent.stream().map(Instance::name).distinct().count()
+                > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
+        boolean hasNoArbiter =
+                recent.stream().noneMatch(instance -> instance.pod().hasArbiter());
         boolean isCutOffAndGone = history.had(since, at, Cause.ARBITER_OUTAGE)
                 && !history.setup().has(Option.ARBITER_REQUIRED)
                 && (!history.setup().hasSeedProvider() || history.had(since, at, Cause.UNLISTED_PODS));
@@ -94,31 +105,43 @@ final class Quorums {
     /** Returns whether a newcomer may have given up on the seeds that it could not reach, or was never told of them. */
     static boolean hasWaitedForSeeds(History history, double at) {
         double since = history.lastHealthy(at);
-        double timeout = history.had(since, at, Cause.UNLISTED_PODS) ? 0 : ColdStarts.CLOCK_RATE * history.setup().coldStartTimeout();
-        return recentParticipants(history, at).anyMatch(instance -> instance.startedAt() >= since && instance.startedAt() + timeout <= at);
+        double timeout = history.had(since, at, Cause.UNLISTED_PODS)
+                ? 0
+                : ColdStarts.CLOCK_RATE * history.setup().coldStartTimeout();
+        return recentParticipants(history, at)
+                .anyMatch(instance -> instance.startedAt() >= since && instance.startedAt() + timeout <= at);
     }
 
     private static boolean hidesASuspend(History history, double from, double to) {
         return history.events(Lifecycle.ClockJumped.class).stream()
-                .filter(jump -> jump.at() >= from && jump.at() <= to && jump.fact().toMillis() < jump.fact().fromMillis())
-                .anyMatch(jump -> jump.instance().freezes().stream().anyMatch(freeze -> freeze.overlaps(jump.at(), jump.at() + HIDING_SECONDS)));
+                .filter(jump -> jump.at() >= from
+                        && jump.at() <= to
+                        && jump.fact().toMillis() < jump.fact().fromMillis())
+                .anyMatch(jump -> jump.instance().freezes().stream()
+                        .anyMatch(freeze -> freeze.overlaps(jump.at(), jump.at() + HIDING_SECONDS)));
     }
 
     /** Returns whether the voters of a ring without an arbiter may all have forgotten its tokens, and a clock was wrong. */
     static boolean excusesLowerToken(History history, Checks checks, double from, double at) {
         double since = history.lastHealthy(from);
-        long ended = participantsBetween(history, since, at).filter(instance -> instance.stoppedAt() <= at).count();
-        return Excuse.FORGOTTEN_TOKENS.applies(checks, !hasArbiter(history, from)
-                && history.had(0, at, Cause.CLOCK)
-                && ended > 0
-                && ended + cutOff(history, since, at).size() > tolerated(history, since));
+        long ended = participantsBetween(history, since, at)
+                .filter(instance -> instance.stoppedAt() <= at)
+                .count();
+        return Excuse.FORGOTTEN_TOKENS.applies(
+                checks,
+                !hasArbiter(history, from)
+                        && history.had(0, at, Cause.CLOCK)
+                        && ended > 0
+                        && ended + cutOff(history, since, at).size() > tolerated(history, since));
     }
 
     /** Returns whether a ring without an arbiter may have lost half of its voters for good since it last ran undisturbed, or began. */
     static boolean mayHaveLostMajority(History history, double since, double at) {
         if (hasArbiter(history, at)) return false;
         if (tolerated(history, at) < 0) return true;
-        Set<String> lost = participantsBetween(history, since, at).map(Instance::name).collect(Collectors.toCollection(HashSet::new));
+        Set<String> lost = participantsBetween(history, since, at)
+                .map(Instance::name)
+                .collect(Collectors.toCollection(HashSet::new));
         boolean hasEnded = participantsBetween(history, since, at).anyMatch(instance -> instance.endedAt() <= at);
         participants(history, at).forEach(instance -> lost.remove(instance.name()));
         lost.addAll(cutOff(history, history.lastHealthy(since), at));

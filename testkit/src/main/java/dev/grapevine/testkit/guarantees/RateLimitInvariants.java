@@ -14,7 +14,9 @@ final class RateLimitInvariants {
     private static final long BURST = RateLimitWorkload.LIMIT.burst();
 
     /** Permits per second, on the fastest clock. */
-    private static final double RATE = 1.05 * RateLimitWorkload.LIMIT.permits() / RateLimitWorkload.LIMIT.period().toSeconds();
+    private static final double RATE = 1.05
+            * RateLimitWorkload.LIMIT.permits()
+            / RateLimitWorkload.LIMIT.period().toSeconds();
 
     /** Longer windows hold if all shorter ones do, up to the burst. */
     private static final double WINDOW = 120;
@@ -30,11 +32,15 @@ final class RateLimitInvariants {
     private RateLimitInvariants() {}
 
     private static List<Event<Decided>> allowed(History history, String limiter) {
-        return history.events(Decided.class).stream().filter(event -> event.fact().limiter().equals(limiter) && event.fact().isAllowed()).toList();
+        return history.events(Decided.class).stream()
+                .filter(event ->
+                        event.fact().limiter().equals(limiter) && event.fact().isAllowed())
+                .toList();
     }
 
     static boolean hasFallenBack(History history) {
-        return allowed(history, RateLimitWorkload.OPEN).stream().anyMatch(event -> event.fact().isFallback());
+        return allowed(history, RateLimitWorkload.OPEN).stream()
+                .anyMatch(event -> event.fact().isFallback());
     }
 
     /** Each lease that ends may take the bucket with it, which then starts full. */
@@ -44,15 +50,22 @@ final class RateLimitInvariants {
         for (int last = 0; last < allowed.size(); last++) {
             double to = allowed.get(last).at();
             double since = to;
-            long burst = Quorums.participantsBetween(history, to - WINDOW, to).mapToLong(RateLimitWorkload::burst).max().orElse(BURST);
+            long burst = Quorums.participantsBetween(history, to - WINDOW, to)
+                    .mapToLong(RateLimitWorkload::burst)
+                    .max()
+                    .orElse(BURST);
             for (int first = last; first >= 0 && to - allowed.get(first).at() < WINDOW; first--) {
                 since = Math.min(since, allowed.get(first).fact().since());
                 double from = since;
                 int count = last - first + 1;
                 double excess = count - burst - RATE * (to - from);
                 checks.require(
-                        excess <= 0 || excess <= burst * lostLeases(history, sessions, from, to) || Quorums.excusesTwoOwners(history, checks, to),
-                        to, "limiter=closed", () -> count + " requests have passed in " + (to - from) + " s");
+                        excess <= 0
+                                || excess <= burst * lostLeases(history, sessions, from, to)
+                                || Quorums.excusesTwoOwners(history, checks, to),
+                        to,
+                        "limiter=closed",
+                        () -> count + " requests have passed in " + (to - from) + " s");
             }
         }
     }
@@ -60,16 +73,26 @@ final class RateLimitInvariants {
     /** A process may decide before the lock that shows its lease is granted, so its end counts too. */
     private static long lostLeases(History history, List<Tenure> sessions, double from, double to) {
         double since = history.lastHealthy(from);
-        return sessions.stream().filter(session -> session.to >= since && session.to <= to && session.to < session.owner.stoppedAt()).count()
-                + Quorums.participantsBetween(history, since, to).filter(instance -> instance.stoppedAt() <= to).count();
+        return sessions.stream()
+                        .filter(session ->
+                                session.to >= since && session.to <= to && session.to < session.owner.stoppedAt())
+                        .count()
+                + Quorums.participantsBetween(history, since, to)
+                        .filter(instance -> instance.stoppedAt() <= to)
+                        .count();
     }
 
     private static void limitersDecide(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         if (!history.setup().limits().isEmpty()) return;
         for (Event<Decided> event : history.events(Decided.class))
-            if (event.fact().limiter().equals(RateLimitWorkload.CLOSED) && GroupWorkload.isAvailable(history, sessions, event.fact().since() - 2, event.at()))
-                checks.require(!event.fact().isFallback(), event.at(), "limiter=closed", () -> event.instance() + " gets no decision");
+            if (event.fact().limiter().equals(RateLimitWorkload.CLOSED)
+                    && GroupWorkload.isAvailable(history, sessions, event.fact().since() - 2, event.at()))
+                checks.require(
+                        !event.fact().isFallback(),
+                        event.at(),
+                        "limiter=closed",
+                        () -> event.instance() + " gets no decision");
     }
 
     private static void limitDegradesGradually(History history, Checks checks) {
@@ -77,16 +100,29 @@ final class RateLimitInvariants {
         List<Event<Decided>> allowed = allowed(history, RateLimitWorkload.OPEN);
         for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE, Cause.PARTITION)) {
             double from = fault.from();
-            if (allowed.isEmpty() || !history.isAlone(fault, FAULT_WINDOW) || !GroupWorkload.isAvailable(history, sessions, from, from)) continue;
-            long count = allowed.stream().filter(event -> event.fact().since() >= from && event.at() <= from + FAULT_WINDOW).count();
-            checks.require(count <= 2 * (BURST + RATE * FAULT_WINDOW), from, "limiter=open", () -> count + " requests pass a limit of 3 in 10 s");
+            if (allowed.isEmpty()
+                    || !history.isAlone(fault, FAULT_WINDOW)
+                    || !GroupWorkload.isAvailable(history, sessions, from, from)) continue;
+            long count = allowed.stream()
+                    .filter(event -> event.fact().since() >= from && event.at() <= from + FAULT_WINDOW)
+                    .count();
+            checks.require(
+                    count <= 2 * (BURST + RATE * FAULT_WINDOW),
+                    from,
+                    "limiter=open",
+                    () -> count + " requests pass a limit of 3 in 10 s");
         }
     }
 
     private static void debtEndsInAPeriod(History history, Checks checks) {
         for (Event<Decided> event : history.events(Decided.class))
             if (!event.fact().isAllowed())
-                checks.require(event.fact().retryAfter() <= event.fact().period(), event.at(), "limiter=" + event.fact().limiter(),
-                        () -> event.instance() + " tells a client to wait for " + event.fact().retryAfter() + " s, with a period of " + event.fact().period() + " s");
+                checks.require(
+                        event.fact().retryAfter() <= event.fact().period(),
+                        event.at(),
+                        "limiter=" + event.fact().limiter(),
+                        () -> event.instance() + " tells a client to wait for "
+                                + event.fact().retryAfter() + " s, with a period of "
+                                + event.fact().period() + " s");
     }
 }

@@ -14,15 +14,22 @@ final class RateLimitWorkload implements Workload {
     static final RateLimit LIMIT = RateLimit.of(3, Duration.ofSeconds(10));
 
     /** A decision, which was made between {@code since} and the event. */
-    record Decided(String limiter, double since, boolean isAllowed, boolean isFallback, double retryAfter, double period) {}
+    record Decided(
+            String limiter, double since, boolean isAllowed, boolean isFallback, double retryAfter, double period) {}
 
     @Override
     public void step(Instance instance) {
         if (!instance.pod().isParticipant()) return;
-        for (int i = 0; i < 2; i++) ask(instance, CLOSED, LIMIT.withBurst(burst(instance)).failClosed());
+        for (int i = 0; i < 2; i++)
+            ask(instance, CLOSED, LIMIT.withBurst(burst(instance)).failClosed());
         ask(instance, OPEN, LIMIT);
         if (instance.random().nextInt(8) == 0)
-            ask(instance, CHANGED, instance.pod().revision() == 1 ? RateLimit.of(3, Duration.ofDays(1)) : RateLimit.of(5, Duration.ofMinutes(1)));
+            ask(
+                    instance,
+                    CHANGED,
+                    instance.pod().revision() == 1
+                            ? RateLimit.of(3, Duration.ofDays(1))
+                            : RateLimit.of(5, Duration.ofMinutes(1)));
     }
 
     /** Each rollout changes the size of the first limiter's bucket. */
@@ -32,7 +39,15 @@ final class RateLimitWorkload implements Workload {
 
     private static void ask(Instance instance, String limiter, RateLimit limit) {
         double since = instance.history().now();
-        GroupWorkload.group(instance).rateLimiter(limiter, limit).tryAcquire("user").thenAccept(decision -> instance.record(new Decided(
-                limiter, since, decision.isAllowed(), decision.isFallback(), decision.retryAfter().toMillis() / 1e3, (double) limit.period().toSeconds())));
+        GroupWorkload.group(instance)
+                .rateLimiter(limiter, limit)
+                .tryAcquire("user")
+                .thenAccept(decision -> instance.record(new Decided(
+                        limiter,
+                        since,
+                        decision.isAllowed(),
+                        decision.isFallback(),
+                        decision.retryAfter().toMillis() / 1e3,
+                        (double) limit.period().toSeconds())));
     }
 }

@@ -60,20 +60,27 @@ final class RegisterWorkload implements Workload {
     @Override
     public void finish(Instance instance) {
         instance.record(new Contents(REGISTERS, read(instance)));
-        instance.record(Contents.ofKeys(CARTS, CART_KEYS.stream().flatMap(cart -> carts(instance).get(cart).values().stream()).toList()));
+        instance.record(Contents.ofKeys(
+                CARTS,
+                CART_KEYS.stream()
+                        .flatMap(cart -> carts(instance).get(cart).values().stream())
+                        .toList()));
     }
 
     private static void put(Instance instance, int bytes) {
         String register = instance.pick(REGISTER_KEYS);
         String value = instance.unique("v");
-        instance.call(new Put(register, value, bytes, read(instance, register)), () -> registers(instance).put(register, Values.of(value, bytes)));
+        instance.call(
+                new Put(register, value, bytes, read(instance, register)),
+                () -> registers(instance).put(register, Values.of(value, bytes)));
     }
 
     private static void merge(Instance instance) {
         String cart = instance.pick(CART_KEYS);
         MultiValueMap.Read<String> read = carts(instance).get(cart);
         String value = instance.unique("v");
-        instance.call(new Merge(cart, value, read.values()), () -> carts(instance).put(cart, value, read));
+        instance.call(
+                new Merge(cart, value, read.values()), () -> carts(instance).put(cart, value, read));
     }
 
     private static Map<String, String> read(Instance instance) {

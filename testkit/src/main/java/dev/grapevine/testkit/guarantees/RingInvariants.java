@@ -28,7 +28,12 @@ final class RingInvariants {
 
     /** None of these may keep a ring with an arbiter from having owners. */
     private static final Set<Cause> HARMLESS = EnumSet.of(
-            Cause.SLOW_ARBITER, Cause.STUCK_PODS, Cause.MISCONFIGURATION, Cause.SLOW_LISTENERS, Cause.THROWING_CODE, Cause.ABANDONED_FUTURES);
+            Cause.SLOW_ARBITER,
+            Cause.STUCK_PODS,
+            Cause.MISCONFIGURATION,
+            Cause.SLOW_LISTENERS,
+            Cause.THROWING_CODE,
+            Cause.ABANDONED_FUTURES);
 
     static final List<Invariant> ALL = List.of(
             new Invariant("single-owner", (history, checks) -> neverOverlap(history, checks, RingWorkload.LEASED)),
@@ -51,7 +56,10 @@ final class RingInvariants {
     static List<Owned> leased(History history) {
         List<Owned> all = new ArrayList<>(keys(history, RingWorkload.LEASED));
         if (GroupWorkload.isNeeded(history.setup()))
-            all.add(new Owned(GroupWorkload.RING, GroupWorkload.LEADER, Tenure.byResource(history, GroupWorkload.LEADER).getOrDefault(GroupWorkload.LEADER, List.of())));
+            all.add(new Owned(
+                    GroupWorkload.RING,
+                    GroupWorkload.LEADER,
+                    Tenure.byResource(history, GroupWorkload.LEADER).getOrDefault(GroupWorkload.LEADER, List.of())));
         return all;
     }
 
@@ -70,7 +78,10 @@ final class RingInvariants {
                 Tenure other = tenure.overlapped;
                 if (other == null) checks.require(true, tenure.from, tenure.resource, String::new);
                 else
-                    checks.require(Quorums.excusesTwoOwners(history, checks, other.from), other.from, tenure.resource,
+                    checks.require(
+                            Quorums.excusesTwoOwners(history, checks, other.from),
+                            other.from,
+                            tenure.resource,
                             () -> other.owner + " gets " + tenure.resource + " while " + tenure.owner + " holds it");
             }
     }
@@ -81,18 +92,26 @@ final class RingInvariants {
                 Tenure earlier = tenures.get(i - 1);
                 Tenure later = tenures.get(i);
                 if (later.since < earlier.from) continue; // a real process was slow to record it
-                boolean grows = earlier.owner == later.owner ? later.token >= earlier.token : later.token > earlier.token;
+                boolean grows =
+                        earlier.owner == later.owner ? later.token >= earlier.token : later.token > earlier.token;
                 checks.require(
-                        grows || Quorums.excusesTwoOwners(history, checks, later.from) || Quorums.excusesLowerToken(history, checks, earlier.from, later.from),
-                        later.from, later.resource,
-                        () -> later.owner + " gets " + later.resource + " with the token " + later.token + ", after " + earlier.owner + " had " + earlier.token);
+                        grows
+                                || Quorums.excusesTwoOwners(history, checks, later.from)
+                                || Quorums.excusesLowerToken(history, checks, earlier.from, later.from),
+                        later.from,
+                        later.resource,
+                        () -> later.owner + " gets " + later.resource + " with the token " + later.token + ", after "
+                                + earlier.owner + " had " + earlier.token);
             }
     }
 
     private static void tokenMeansLease(History history, Checks checks) {
         for (Event<View> event : history.events(View.class)) {
             View view = event.fact();
-            checks.require(view.hasToken() == (view.owns() && view.ring().equals(RingWorkload.LEASED)), event, () -> event.instance() + " has " + view);
+            checks.require(
+                    view.hasToken() == (view.owns() && view.ring().equals(RingWorkload.LEASED)),
+                    event,
+                    () -> event.instance() + " has " + view);
         }
     }
 
@@ -100,46 +119,76 @@ final class RingInvariants {
         List<Owned> all = new ArrayList<>(leased(history));
         all.addAll(keys(history, RingWorkload.OPEN));
         for (Owned key : all) {
-            // The last healthy moment at which it had an owner, or else when the first members agreed to start the ring.
+            // The last healthy moment at which it had an owner, or else when the first members agreed to start the
+            // ring.
             double ownedAt = key.tenures.isEmpty() ? 0 : Math.max(0, key.tenures.getFirst().from - VOTERS_CHOSEN);
             for (Period healthy : history.healthyPeriods()) {
                 double at = healthy.to() - 1e-6;
-                long owners = key.tenures.stream().filter(tenure -> tenure.covers(at)).count();
+                long owners =
+                        key.tenures.stream().filter(tenure -> tenure.covers(at)).count();
                 boolean isOpen = key.ring.equals(RingWorkload.OPEN);
-                boolean isDue = isOpen || healthy.seconds() >= History.EVENTUALLY * history.setup().slowness();
+                boolean isDue = isOpen
+                        || healthy.seconds()
+                                >= History.EVENTUALLY * history.setup().slowness();
                 double since = ownedAt;
                 if (owners == 1) ownedAt = at;
                 if (Quorums.participants(history, at).isEmpty() || !isDue && owners != 1) continue;
                 List<String> reasons = RingWatch.reasons(history, key.ring, at);
                 checks.require(
                         owners == 1
-                                || owners == 0 && !isOpen && (Excuse.LOST_MAJORITY.applies(checks, !reasons.isEmpty() && (Quorums.mayHaveLostMajority(history, since, at) || predatesArbiter(history, key, at)))
-                                        || awaitsSeeds(history, checks, key.ring, at)),
-                        at, key.resource, () -> key.resource + " has " + owners + " owners in a healthy cluster " + reasons);
+                                || owners == 0
+                                        && !isOpen
+                                        && (Excuse.LOST_MAJORITY.applies(
+                                                        checks,
+                                                        !reasons.isEmpty()
+                                                                && (Quorums.mayHaveLostMajority(history, since, at)
+                                                                        || predatesArbiter(history, key, at)))
+                                                || awaitsSeeds(history, checks, key.ring, at)),
+                        at,
+                        key.resource,
+                        () -> key.resource + " has " + owners + " owners in a healthy cluster " + reasons);
             }
         }
     }
 
     /** Returns whether members without the arbiter have crashed before the ring ever ran with it. */
     private static boolean predatesArbiter(History history, Owned key, double at) {
-        double lastOld = history.instances().stream().filter(instance -> instance.pod().isParticipant() && !instance.pod().hasArbiter()).mapToDouble(Instance::endedAt).max().orElse(History.NEVER);
-        return lastOld <= at && key.tenures.stream().noneMatch(tenure -> tenure.from < at && tenure.to > lastOld + History.SETTLING);
+        double lastOld = history.instances().stream()
+                .filter(instance ->
+                        instance.pod().isParticipant() && !instance.pod().hasArbiter())
+                .mapToDouble(Instance::endedAt)
+                .max()
+                .orElse(History.NEVER);
+        return lastOld <= at
+                && key.tenures.stream().noneMatch(tenure -> tenure.from < at && tenure.to > lastOld + History.SETTLING);
     }
 
     /** Returns whether a cold start waits for silent seeds and says so, or did until a moment ago. */
     private static boolean awaitsSeeds(History history, Checks checks, String ring, double at) {
-        return Excuse.SILENT_SEEDS.applies(checks, DoubleStream.of(0, 0.25, 0.5, 0.75, 1)
-                .mapToObj(share -> RingWatch.reasons(history, ring, at - share * RESTART * history.setup().slowness()))
-                .flatMap(List::stream)
-                .anyMatch(reason -> reason.contains("waiting for seeds")));
+        return Excuse.SILENT_SEEDS.applies(
+                checks,
+                DoubleStream.of(0, 0.25, 0.5, 0.75, 1)
+                        .mapToObj(share -> RingWatch.reasons(
+                                history,
+                                ring,
+                                at - share * RESTART * history.setup().slowness()))
+                        .flatMap(List::stream)
+                        .anyMatch(reason -> reason.contains("waiting for seeds")));
     }
 
     private static void stoppedRingRestarts(History history, Checks checks) {
         for (Owned key : leased(history)) {
-            double forcedAt = history.events(RingWatch.ForcedLeaves.class).stream().filter(forced -> forced.fact().ring().equals(key.ring)).mapToDouble(Event::at).max().orElse(History.NEVER);
+            double forcedAt = history.events(RingWatch.ForcedLeaves.class).stream()
+                    .filter(forced -> forced.fact().ring().equals(key.ring))
+                    .mapToDouble(Event::at)
+                    .max()
+                    .orElse(History.NEVER);
             double at = forcedAt + RESTART * history.setup().slowness();
             if (history.isHealthy(forcedAt, at) && Quorums.tolerated(history, at) >= 0)
-                checks.require(Tenure.isHeld(key.tenures, at, owner -> true) || awaitsSeeds(history, checks, key.ring, at), at, key.resource,
+                checks.require(
+                        Tenure.isHeld(key.tenures, at, owner -> true) || awaitsSeeds(history, checks, key.ring, at),
+                        at,
+                        key.resource,
                         () -> key.resource + " still has no owner " + RingWatch.reasons(history, key.ring, at));
         }
     }
@@ -156,18 +205,28 @@ final class RingInvariants {
             for (Period gap : Tenure.gaps(key.tenures, history.now())) {
                 if (!Quorums.hasArbiter(history, gap.to())) continue;
                 OptionalDouble stuckSince = DoubleStream.concat(DoubleStream.of(gap.from()), Arrays.stream(changes))
-                        .filter(from -> from >= gap.from() && from + limit < gap.to() && couldTakeOver(history, from + 1e-6, from + limit))
+                        .filter(from -> from >= gap.from()
+                                && from + limit < gap.to()
+                                && couldTakeOver(history, from + 1e-6, from + limit))
                         .findFirst();
                 double at = stuckSince.orElse(gap.from()) + limit;
-                checks.require(stuckSince.isEmpty() || Excuse.LOST_MAJORITY.applies(checks, predatesArbiter(history, key, at)) || awaitsSeeds(history, checks, key.ring, at), at, key.resource,
-                        () -> key.resource + " has had no owner for a minute " + RingWatch.reasons(history, key.ring, at));
+                checks.require(
+                        stuckSince.isEmpty()
+                                || Excuse.LOST_MAJORITY.applies(checks, predatesArbiter(history, key, at))
+                                || awaitsSeeds(history, checks, key.ring, at),
+                        at,
+                        key.resource,
+                        () -> key.resource + " has had no owner for a minute "
+                                + RingWatch.reasons(history, key.ring, at));
             }
     }
 
     private static boolean couldTakeOver(History history, double from, double to) {
         return Quorums.hasArbiter(history, from)
-                && history.disturbances(from, to).stream().allMatch(disturbance -> HARMLESS.contains(disturbance.cause()))
-                && Quorums.participants(history, to).stream().anyMatch(instance -> instance.readyAt() <= from + History.SETTLING);
+                && history.disturbances(from, to).stream()
+                        .allMatch(disturbance -> HARMLESS.contains(disturbance.cause()))
+                && Quorums.participants(history, to).stream()
+                        .anyMatch(instance -> instance.readyAt() <= from + History.SETTLING);
     }
 
     private static void arbiterPicksASide(History history, Checks checks) {
@@ -176,17 +235,37 @@ final class RingInvariants {
             double from = partition.from();
             double at = from + TAKEOVER / 2;
             if (partition.to() < at || !history.isHealthy(from, from) || !Quorums.hasArbiter(history, from)) continue;
-            List<Disturbance> others = history.disturbances(from, at).stream().filter(other -> other != partition).toList();
-            if (!others.stream().allMatch(other -> EnumSet.of(Cause.ARBITER_OUTAGE, Cause.SEEDS_OUTAGE, Cause.UNLISTED_PODS).contains(other.cause()))) continue;
+            List<Disturbance> others = history.disturbances(from, at).stream()
+                    .filter(other -> other != partition)
+                    .toList();
+            if (!others.stream()
+                    .allMatch(other -> EnumSet.of(Cause.ARBITER_OUTAGE, Cause.SEEDS_OUTAGE, Cause.UNLISTED_PODS)
+                            .contains(other.cause()))) continue;
             // One whole side reaches the arbiter, and the other not at all.
-            Predicate<Instance> isCutOff = instance -> others.stream().anyMatch(other -> other.cause() == Cause.ARBITER_OUTAGE && other.from() == from && other.to() >= at && other.hits(instance));
+            Predicate<Instance> isCutOff = instance -> others.stream()
+                    .anyMatch(other -> other.cause() == Cause.ARBITER_OUTAGE
+                            && other.from() == from
+                            && other.to() >= at
+                            && other.hits(instance));
             List<Instance> participants = Quorums.participants(history, from);
-            if (participants.stream().allMatch(isCutOff) || others.stream().filter(other -> other.cause() == Cause.ARBITER_OUTAGE).count() != 1) continue;
-            if (participants.stream().map(instance -> partition.hits(instance) == isCutOff.test(instance)).distinct().count() != 1) continue;
+            if (participants.stream().allMatch(isCutOff)
+                    || others.stream()
+                                    .filter(other -> other.cause() == Cause.ARBITER_OUTAGE)
+                                    .count()
+                            != 1) continue;
+            if (participants.stream()
+                            .map(instance -> partition.hits(instance) == isCutOff.test(instance))
+                            .distinct()
+                            .count()
+                    != 1) continue;
             for (Owned key : keys)
                 if (Tenure.isHeld(key.tenures, from - 1e-6, owner -> true))
-                    checks.require(Tenure.isHeld(key.tenures, at, isCutOff.negate()), at, key.resource,
-                            () -> "30 s into the partition, the side with the arbiter does not hold " + key.resource + " " + RingWatch.reasons(history, key.ring, at));
+                    checks.require(
+                            Tenure.isHeld(key.tenures, at, isCutOff.negate()),
+                            at,
+                            key.resource,
+                            () -> "30 s into the partition, the side with the arbiter does not hold " + key.resource
+                                    + " " + RingWatch.reasons(history, key.ring, at));
         }
     }
 
@@ -194,13 +273,20 @@ final class RingInvariants {
         if (history.setup().has(Option.ARBITER_REQUIRED)) return;
         List<Owned> keys = leased(history);
         for (Disturbance outage : history.disturbances(Cause.ARBITER_OUTAGE)) {
-            long machines = Quorums.participants(history, outage.from()).stream().map(instance -> instance.pod().machine()).distinct().count();
+            long machines = Quorums.participants(history, outage.from()).stream()
+                    .map(instance -> instance.pod().machine())
+                    .distinct()
+                    .count();
             double seconds = Math.min(TAKEOVER, outage.to() - outage.from());
             if (machines < 2 || !history.isAlone(outage, seconds)) continue;
             for (Owned key : keys)
                 if (Tenure.isHeld(key.tenures, outage.from() - History.SETTLING / 2, owner -> true))
-                    checks.require(Tenure.isHeld(key.tenures, outage.from() + seconds, owner -> true), outage.from() + seconds, key.resource,
-                            () -> key.resource + " has no owner " + RingWatch.reasons(history, key.ring, outage.from() + seconds));
+                    checks.require(
+                            Tenure.isHeld(key.tenures, outage.from() + seconds, owner -> true),
+                            outage.from() + seconds,
+                            key.resource,
+                            () -> key.resource + " has no owner "
+                                    + RingWatch.reasons(history, key.ring, outage.from() + seconds));
         }
     }
 
@@ -208,11 +294,23 @@ final class RingInvariants {
         List<Owned> keys = keys(history, RingWorkload.OPEN);
         for (Disturbance partition : history.disturbances(Cause.PARTITION))
             for (Instance newcomer : history.instances()) {
-                if (keys.isEmpty() || newcomer.startedAt() < partition.from() || !partition.hits(newcomer) || newcomer.id() == 0) continue;
-                double joinedAt = history.events(MemberWorkload.Joined.class).stream().filter(joined -> joined.instance() == newcomer).mapToDouble(Event::at).min().orElse(History.NEVER);
+                if (keys.isEmpty()
+                        || newcomer.startedAt() < partition.from()
+                        || !partition.hits(newcomer)
+                        || newcomer.id() == 0) continue;
+                double joinedAt = history.events(MemberWorkload.Joined.class).stream()
+                        .filter(joined -> joined.instance() == newcomer)
+                        .mapToDouble(Event::at)
+                        .min()
+                        .orElse(History.NEVER);
                 double until = Math.min(joinedAt, newcomer.readyAt()) - 1e-6;
-                checks.require(keys.stream().flatMap(key -> key.tenures.stream()).noneMatch(tenure -> tenure.owner == newcomer && tenure.from < until),
-                        newcomer.startedAt(), newcomer.toString(), () -> newcomer + " owns keys before it has reached a seed");
+                checks.require(
+                        keys.stream()
+                                .flatMap(key -> key.tenures.stream())
+                                .noneMatch(tenure -> tenure.owner == newcomer && tenure.from < until),
+                        newcomer.startedAt(),
+                        newcomer.toString(),
+                        () -> newcomer + " owns keys before it has reached a seed");
             }
     }
 
@@ -220,6 +318,9 @@ final class RingInvariants {
         for (Instance instance : history.instances())
             if (!instance.pod().isParticipant())
                 for (Event<View> view : history.events(View.class))
-                    checks.require(!view.fact().replicas().contains(instance.name()), view, () -> instance + " has not opened the ring, but is in " + view.fact());
+                    checks.require(
+                            !view.fact().replicas().contains(instance.name()),
+                            view,
+                            () -> instance + " has not opened the ring, but is in " + view.fact());
     }
 }

@@ -29,13 +29,18 @@ final class RingWatch {
 
     void sample(Instance instance, Ring ring) {
         String reason = ring.unavailableReason().orElse("");
-        if (!reason.equals(Objects.toString(reasons.put(instance, reason), ""))) instance.record(new Unavailable(ring.name(), reason));
+        if (!reason.equals(Objects.toString(reasons.put(instance, reason), "")))
+            instance.record(new Unavailable(ring.name(), reason));
         History history = instance.history();
-        if (reason.isEmpty() || instance.pod().hasArbiter() || history.events(Run.OperatorArrives.class).isEmpty()) return;
+        if (reason.isEmpty()
+                || instance.pod().hasArbiter()
+                || history.events(Run.OperatorArrives.class).isEmpty()) return;
         if (rounds.merge(instance, 1, Integer::sum) > ROUNDS) return;
-        List<String> dead = POD.matcher(reason).results()
+        List<String> dead = POD.matcher(reason)
+                .results()
                 .map(java.util.regex.MatchResult::group)
-                .filter(name -> history.running().stream().noneMatch(running -> running.name().equals(name)))
+                .filter(name -> history.running().stream()
+                        .noneMatch(running -> running.name().equals(name)))
                 .toList();
         dead.forEach(instance.node()::forceLeave);
         if (!dead.isEmpty()) instance.record(new ForcedLeaves(ring.name(), dead));
@@ -45,7 +50,9 @@ final class RingWatch {
     static List<String> reasons(History history, String ring, double at) {
         Map<Instance, String> latest = new LinkedHashMap<>();
         for (Event<Unavailable> event : history.events(Unavailable.class))
-            if (event.at() <= at && event.instance().endedAt() >= at && event.fact().ring().equals(ring))
+            if (event.at() <= at
+                    && event.instance().endedAt() >= at
+                    && event.fact().ring().equals(ring))
                 latest.put(event.instance(), event.fact().reason());
         return latest.values().stream().filter(reason -> !reason.isEmpty()).toList();
     }

@@ -43,15 +43,21 @@ final class RingWorkload implements Workload {
         for (String name : List.of(LEASED, OPEN, BATCH)) {
             Ring ring = ring(instance, name);
             for (String key : KEYS)
-                claims.add(instance, resource(name, key), ring.isExclusive()
-                        ? () -> ring.fencingToken(key)
-                        : () -> ring.owns(key) ? OptionalLong.of(Claims.NO_TOKEN) : OptionalLong.empty());
+                claims.add(
+                        instance,
+                        resource(name, key),
+                        ring.isExclusive()
+                                ? () -> ring.fencingToken(key)
+                                : () -> ring.owns(key) ? OptionalLong.of(Claims.NO_TOKEN) : OptionalLong.empty());
             ring.onAssigned(keys -> claims.sample(instance));
             ring.onRevoked(keys -> claims.sample(instance));
         }
         ring(instance, BATCH).onRevoked(lost -> {
             double seconds = Math.max(instance.remaining(Cause.SLOW_LISTENERS), 0.05);
-            for (String key : KEYS) if (lost.test(key)) instance.record(new Revoking(resource(BATCH, key), instance.history().now() + seconds));
+            for (String key : KEYS)
+                if (lost.test(key))
+                    instance.record(new Revoking(
+                            resource(BATCH, key), instance.history().now() + seconds));
             instance.sleep(seconds);
         });
     }
@@ -62,7 +68,8 @@ final class RingWorkload implements Workload {
 
     @Override
     public void step(Instance instance) {
-        if (instance.pod().isParticipant() && instance.random().nextInt(8) == 0) view(instance, instance.pick(List.of(LEASED, OPEN)), instance.pick(KEYS));
+        if (instance.pod().isParticipant() && instance.random().nextInt(8) == 0)
+            view(instance, instance.pick(List.of(LEASED, OPEN)), instance.pick(KEYS));
     }
 
     @Override
@@ -74,12 +81,18 @@ final class RingWorkload implements Workload {
 
     @Override
     public void beforeEnd(Instance instance) {
-        if (instance.pod().isParticipant()) for (String ring : List.of(LEASED, OPEN)) for (String key : KEYS) view(instance, ring, key);
+        if (instance.pod().isParticipant())
+            for (String ring : List.of(LEASED, OPEN)) for (String key : KEYS) view(instance, ring, key);
     }
 
     private static void view(Instance instance, String name, String key) {
         if (instance.history().setup().has(Option.REAL_PROCESSES)) return; // the three reads are not atomic there
         Ring ring = ring(instance, name);
-        instance.record(new View(name, key, ring.owners(key, 2), ring.owns(key), ring.fencingToken(key).isPresent()));
+        instance.record(new View(
+                name,
+                key,
+                ring.owners(key, 2),
+                ring.owns(key),
+                ring.fencingToken(key).isPresent()));
     }
 }

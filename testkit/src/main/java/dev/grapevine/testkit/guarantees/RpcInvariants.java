@@ -26,8 +26,10 @@ final class RpcInvariants {
     /** How long a request may take in a healthy cluster. */
     private static final double PATIENCE = 2;
 
-    private static final Set<String> NOT_HANDLED =
-            Set.of(RpcException.Reason.NO_HANDLER.name(), RpcException.Reason.BUSY.name(), RpcException.Reason.NOT_OWNER.name());
+    private static final Set<String> NOT_HANDLED = Set.of(
+            RpcException.Reason.NO_HANDLER.name(),
+            RpcException.Reason.BUSY.name(),
+            RpcException.Reason.NOT_OWNER.name());
 
     static final List<Invariant> ALL = List.of(
             new Invariant("at-most-once", RpcInvariants::atMostOnce),
@@ -45,7 +47,11 @@ final class RpcInvariants {
         Map<String, List<Event<Handled>>> handled = handled(history);
         for (Call<Ask> ask : history.calls(Ask.class)) {
             String request = ask.operation().request();
-            checks.require(handled.getOrDefault(request, List.of()).size() <= 1, ask.invokedAt(), request, () -> request + " was handled twice");
+            checks.require(
+                    handled.getOrDefault(request, List.of()).size() <= 1,
+                    ask.invokedAt(),
+                    request,
+                    () -> request + " was handled twice");
         }
     }
 
@@ -63,7 +69,10 @@ final class RpcInvariants {
             Instance sender = senders.get(request);
             if (sender == null) continue;
             String before = latest.put(List.of(sender, handled.instance()), request);
-            checks.require(before == null || positions.getOrDefault(before, 0) <= positions.getOrDefault(request, 0), handled.at(), request,
+            checks.require(
+                    before == null || positions.getOrDefault(before, 0) <= positions.getOrDefault(request, 0),
+                    handled.at(),
+                    request,
                     () -> handled.instance() + " handled " + request + " after " + before);
         }
     }
@@ -72,25 +81,40 @@ final class RpcInvariants {
         Map<String, List<Event<Handled>>> handled = handled(history);
         for (Event<Answered> event : history.events(Answered.class)) {
             Answered response = event.fact();
-            boolean wasHandled = handled.getOrDefault(response.request(), List.of()).stream().anyMatch(any -> any.instance().name().equals(response.member()));
-            checks.require(wasHandled && response.value().equals(response.request()), event.at(), response.request(), () -> event.instance() + " got " + response);
+            boolean wasHandled = handled.getOrDefault(response.request(), List.of()).stream()
+                    .anyMatch(any -> any.instance().name().equals(response.member()));
+            checks.require(
+                    wasHandled && response.value().equals(response.request()),
+                    event.at(),
+                    response.request(),
+                    () -> event.instance() + " got " + response);
         }
     }
 
     private static void notHandledIsTrue(History history, Checks checks) {
         Map<String, List<Event<Handled>>> handled = handled(history);
         BiConsumer<String, Call<?>> check = (request, call) -> {
-            if (call.failure().filter(failure -> failure.is(RejectedException.class) || NOT_HANDLED.contains(failure.reason())).isPresent())
-                checks.require(!handled.containsKey(request), call.invokedAt(), request, () -> "it was handled, but " + call);
+            if (call.failure()
+                    .filter(failure -> failure.is(RejectedException.class) || NOT_HANDLED.contains(failure.reason()))
+                    .isPresent())
+                checks.require(
+                        !handled.containsKey(request), call.invokedAt(), request, () -> "it was handled, but " + call);
         };
-        for (Call<Ask> call : history.calls(Ask.class)) check.accept(call.operation().request(), call);
-        for (Call<AskOwner> call : history.calls(AskOwner.class)) check.accept(call.operation().request(), call);
+        for (Call<Ask> call : history.calls(Ask.class))
+            check.accept(call.operation().request(), call);
+        for (Call<AskOwner> call : history.calls(AskOwner.class))
+            check.accept(call.operation().request(), call);
     }
 
     private static void requestsReachParticipants(History history, Checks checks) {
         for (Call<AskOwner> call : history.calls(AskOwner.class))
-            checks.require(call.failure().filter(failure -> failure.reason().equals(RpcException.Reason.NO_HANDLER.name())).isEmpty(),
-                    call.invokedAt(), call.operation().request(), call::toString);
+            checks.require(
+                    call.failure()
+                            .filter(failure -> failure.reason().equals(RpcException.Reason.NO_HANDLER.name()))
+                            .isEmpty(),
+                    call.invokedAt(),
+                    call.operation().request(),
+                    call::toString);
     }
 
     private static void areAnswered(History history, Checks checks, boolean chains) {
@@ -98,8 +122,11 @@ final class RpcInvariants {
             boolean isChain = call.operation().isChained() || call.operation().hops() > 0;
             if (isChain != chains || !history.isHealthy(call.invokedAt(), call.invokedAt() + PATIENCE)) continue;
             checks.require(
-                    call.succeeded() && call.endedAt() - call.invokedAt() <= PATIENCE || Excuse.OWN_FLOOD.applies(checks, floods(history, call, chains)),
-                    call.invokedAt(), call.operation().request(), () -> call + " at " + call.endedAt() + " s");
+                    call.succeeded() && call.endedAt() - call.invokedAt() <= PATIENCE
+                            || Excuse.OWN_FLOOD.applies(checks, floods(history, call, chains)),
+                    call.invokedAt(),
+                    call.operation().request(),
+                    () -> call + " at " + call.endedAt() + " s");
         }
     }
 
@@ -107,16 +134,25 @@ final class RpcInvariants {
     private static boolean floods(History history, Call<Ask> call, boolean isChain) {
         return history.events(Flood.class).stream()
                 .anyMatch(flood -> Math.abs(flood.at() - call.invokedAt()) < 2 * RpcWorkload.TIMEOUT
-                        && (flood.instance() == call.caller() || isChain && flood.instance().name().equals(call.operation().member())));
+                        && (flood.instance() == call.caller()
+                                || isChain
+                                        && flood.instance()
+                                                .name()
+                                                .equals(call.operation().member())));
     }
 
     private static void queriesReachAll(History history, Checks checks) {
         for (Event<Gathered> query : history.events(Gathered.class))
             if (history.isHealthy(query.fact().since(), query.at()))
-                checks.require(query.fact().responses() == query.fact().targets(), query.at(), "Gathered", () -> query.instance() + " got " + query.fact());
+                checks.require(
+                        query.fact().responses() == query.fact().targets(),
+                        query.at(),
+                        "Gathered",
+                        () -> query.instance() + " got " + query.fact());
     }
 
     private static Map<String, List<Event<Handled>>> handled(History history) {
-        return history.events(Handled.class).stream().collect(Collectors.groupingBy(event -> event.fact().request()));
+        return history.events(Handled.class).stream()
+                .collect(Collectors.groupingBy(event -> event.fact().request()));
     }
 }

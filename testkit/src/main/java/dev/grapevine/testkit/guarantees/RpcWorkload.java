@@ -53,7 +53,8 @@ final class RpcWorkload implements Workload {
                 instance.record(new Handled(request.value()));
                 misbehave(instance);
                 double now = instance.history().now();
-                if (!instance.history().isHealthy(now, now)) instance.sleep(0.3); // so that faults strike between request and response
+                if (!instance.history().isHealthy(now, now))
+                    instance.sleep(0.3); // so that faults strike between request and response
                 request.respond(request.value());
             });
     }
@@ -66,7 +67,8 @@ final class RpcWorkload implements Workload {
     }
 
     private static boolean hasRings(Instance instance) {
-        return instance.pod().isParticipant() && instance.history().setup().workloads().contains(RingWorkload.NAME);
+        return instance.pod().isParticipant()
+                && instance.history().setup().workloads().contains(RingWorkload.NAME);
     }
 
     private static void echo(Instance instance, Request<String, String> request) {
@@ -74,7 +76,10 @@ final class RpcWorkload implements Workload {
         instance.record(new Handled(parts[0]));
         misbehave(instance);
         int hops = Integer.parseInt(parts[1]);
-        if (hops > 0) ask(instance, request.sender(), hops - 1, true).handle((done, error) -> true).join();
+        if (hops > 0)
+            ask(instance, request.sender(), hops - 1, true)
+                    .handle((done, error) -> true)
+                    .join();
         request.respond(parts[0]);
     }
 
@@ -85,29 +90,40 @@ final class RpcWorkload implements Workload {
         List<String> live = MemberWorkload.liveMembers(instance);
         if (live.isEmpty()) return;
         String member = instance.pick(live);
-        if (!hasFlooded && history.setup().has(Option.BURSTS) && history.isHealthy(history.now(), history.now()) && !member.equals(instance.name())) {
+        if (!hasFlooded
+                && history.setup().has(Option.BURSTS)
+                && history.isHealthy(history.now(), history.now())
+                && !member.equals(instance.name())) {
             hasFlooded = true;
             instance.record(new Flood(member));
             for (int i = 0; i < FLOOD_REQUESTS; i++) method(instance, "slow").request(member, "", seconds(TIMEOUT));
-        } else if (hasRings(instance) && random.nextInt(3) == 0) askOwner(instance, random.nextBoolean() ? RingWorkload.LEASED : RingWorkload.OPEN);
+        } else if (hasRings(instance) && random.nextInt(3) == 0)
+            askOwner(instance, random.nextBoolean() ? RingWorkload.LEASED : RingWorkload.OPEN);
         else if (random.nextInt(20) == 0) ask(instance, member, random.nextInt(1, 4), false);
         else if (random.nextInt(20) == 0) {
             double since = history.now();
-            query(instance).send("").thenAccept(result -> instance.record(new Gathered(since, result.targets(), result.responses().size())));
+            query(instance)
+                    .send("")
+                    .thenAccept(result -> instance.record(new Gathered(
+                            since, result.targets(), result.responses().size())));
         } else for (int i = random.nextInt(3); i > 0; i--) ask(instance, member, 0, false);
     }
 
     private static CompletableFuture<?> ask(Instance instance, String member, int hops, boolean isChained) {
         String request = instance.unique("q");
         String text = request + " " + hops + " " + (instance.random().nextInt(20) == 0 ? "x".repeat(5_000) : "");
-        return instance.call(new Ask(request, member, hops, isChained, TIMEOUT), () -> method(instance, "echo").request(member, text, seconds(TIMEOUT)))
+        return instance.call(
+                        new Ask(request, member, hops, isChained, TIMEOUT),
+                        () -> method(instance, "echo").request(member, text, seconds(TIMEOUT)))
                 .thenAccept(response -> instance.record(new Answered(request, response.member(), response.value())));
     }
 
     private static void askOwner(Instance instance, String ring) {
         String request = instance.unique("q");
         String key = instance.pick(RingWorkload.KEYS);
-        instance.call(new AskOwner(request, ring, key, OWNER_TIMEOUT), () -> method(instance, ring).requestOwner(key, request, seconds(OWNER_TIMEOUT)))
+        instance.call(
+                        new AskOwner(request, ring, key, OWNER_TIMEOUT),
+                        () -> method(instance, ring).requestOwner(key, request, seconds(OWNER_TIMEOUT)))
                 .thenAccept(response -> instance.record(new Answered(request, response.member(), response.value())));
     }
 
@@ -121,6 +137,8 @@ final class RpcWorkload implements Workload {
 
     private static Query<String, String> query(Instance instance) {
         Query<String, String> query = instance.node().query("load", Codec.STRING, Codec.STRING);
-        return instance.history().setup().has(Option.REAL_PROCESSES) ? query.tag(Guarantees.TAG, Guarantees.TAG) : query;
+        return instance.history().setup().has(Option.REAL_PROCESSES)
+                ? query.tag(Guarantees.TAG, Guarantees.TAG)
+                : query;
     }
 }

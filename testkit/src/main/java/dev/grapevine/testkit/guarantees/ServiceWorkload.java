@@ -38,7 +38,9 @@ final class ServiceWorkload implements Workload {
         Map<String, String> statuses = new TreeMap<>();
         for (ServiceRegistry.Instance found : instance.node().services().find(SERVICE))
             if (found.node().isLive())
-                statuses.put(found.node().name(), status(instance).asMap(found.node().name()).getOrDefault("status", Values.ABSENT));
+                statuses.put(
+                        found.node().name(),
+                        status(instance).asMap(found.node().name()).getOrDefault("status", Values.ABSENT));
         instance.record(new Found(statuses));
     }
 

@@ -29,7 +29,11 @@ final class SessionWorkload implements Workload {
 
     @Override
     public void start(Instance instance) {
-        map(instance).onChange(PREFIX, change -> instance.record(new Told(change.key(), Objects.toString(change.value(), Values.ABSENT))));
+        map(instance)
+                .onChange(
+                        PREFIX,
+                        change -> instance.record(
+                                new Told(change.key(), Objects.toString(change.value(), Values.ABSENT))));
     }
 
     @Override
@@ -40,7 +44,12 @@ final class SessionWorkload implements Workload {
             switch (instance.random().nextInt(8)) {
                 case 0, 1 -> login(instance, instance.pick(sessions));
                 case 2 -> logout(instance, instance.pick(sessions));
-                case 3 -> map(instance).put(instance.unique("brief"), "", Duration.ofMillis(instance.random().nextLong(1, 3_000)));
+                case 3 ->
+                    map(instance)
+                            .put(
+                                    instance.unique("brief"),
+                                    "",
+                                    Duration.ofMillis(instance.random().nextLong(1, 3_000)));
                 default -> {}
             }
     }
@@ -53,7 +62,8 @@ final class SessionWorkload implements Workload {
     @Override
     public void finish(Instance instance) {
         Map<String, String> sessions = new TreeMap<>();
-        for (String key : map(instance).keys(PREFIX)) sessions.put(key, map(instance).get(key).orElse(Values.ABSENT));
+        for (String key : map(instance).keys(PREFIX))
+            sessions.put(key, map(instance).get(key).orElse(Values.ABSENT));
         instance.record(new Contents(SESSIONS, sessions));
     }
 
@@ -63,7 +73,9 @@ final class SessionWorkload implements Workload {
     }
 
     private static void logout(Instance instance, String session) {
-        instance.call(new Logout(session, map(instance).get(session).orElse(Values.ABSENT)), () -> map(instance).remove(session));
+        instance.call(
+                new Logout(session, map(instance).get(session).orElse(Values.ABSENT)),
+                () -> map(instance).remove(session));
     }
 
     private static LwwMap<String> map(Instance instance) {

@@ -28,7 +28,10 @@ final class SetWorkload implements Workload {
     @Override
     public void step(Instance instance) {
         if (instance.random().nextBoolean()) return;
-        List<String> present = set(instance).elements().stream().filter(element -> !element.equals(COMMON)).sorted().toList();
+        List<String> present = set(instance).elements().stream()
+                .filter(element -> !element.equals(COMMON))
+                .sorted()
+                .toList();
         if (instance.random().nextInt(8) == 0) add(instance, COMMON);
         else if (instance.random().nextInt(20) >= present.size()) add(instance, instance.unique("e"));
         else {
@@ -39,7 +42,8 @@ final class SetWorkload implements Workload {
 
     @Override
     public void sample(Instance instance) {
-        if (instance.isReady() && synced.add(instance)) instance.record(new Synced(new TreeSet<>(set(instance).elements())));
+        if (instance.isReady() && synced.add(instance))
+            instance.record(new Synced(new TreeSet<>(set(instance).elements())));
     }
 
     @Override

@@ -22,7 +22,8 @@ final class Tenure {
     double to;
 
     /** The latest tenure of the resource that began while this one was seen to go on. */
-    @Nullable Tenure overlapped;
+    @Nullable
+    Tenure overlapped;
 
     /** It began between this time and {@link #from}. */
     final double since;

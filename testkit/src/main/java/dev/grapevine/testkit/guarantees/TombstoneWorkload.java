@@ -37,16 +37,22 @@ final class TombstoneWorkload implements Workload {
         if (!hasLargeState && history.setup().has(Option.LARGE_STATE)) {
             hasLargeState = true;
             for (int i = 0; i < LARGE_VALUES; i++)
-                state.lwwMap("catalog", Codec.BYTES).put("item" + i, new byte[1 << 20]).exceptionally(rejected -> null).join();
+                state.lwwMap("catalog", Codec.BYTES)
+                        .put("item" + i, new byte[1 << 20])
+                        .exceptionally(rejected -> null)
+                        .join();
         }
         int before = state.status().tombstones();
         boolean listedFailedMember = listsFailedMember(instance);
         ORSet<String> queue = state.set("queue", Codec.STRING);
-        List<String> elements = Stream.generate(() -> instance.unique("q")).limit(ELEMENTS).toList();
+        List<String> elements =
+                Stream.generate(() -> instance.unique("q")).limit(ELEMENTS).toList();
         elements.forEach(queue::add);
         instance.after(0.5, () -> elements.forEach(queue::remove));
-        instance.after(COLLECTION_SECONDS, () ->
-                instance.record(new Tombstones(before, state.status().tombstones(), listedFailedMember || listsFailedMember(instance))));
+        instance.after(
+                COLLECTION_SECONDS,
+                () -> instance.record(new Tombstones(
+                        before, state.status().tombstones(), listedFailedMember || listsFailedMember(instance))));
     }
 
     private static boolean listsFailedMember(Instance instance) {

@@ -47,9 +47,16 @@ final class TopicInvariants {
     private static void noDuplicates(History history, Checks checks) {
         Set<Arrival> seen = new HashSet<>();
         for (Event<Received> received : history.events(Received.class))
-            checks.require(seen.add(arrival(received)), received.at(), received.fact().message(), () -> received.instance() + " got " + received.fact().message() + " twice");
+            checks.require(
+                    seen.add(arrival(received)),
+                    received.at(),
+                    received.fact().message(),
+                    () -> received.instance() + " got " + received.fact().message() + " twice");
         for (Event<Heard> heard : history.events(Heard.class))
-            checks.require(seen.add(new Arrival(heard.instance(), heard.fact().rumor(), false)), heard.at(), heard.fact().rumor(),
+            checks.require(
+                    seen.add(new Arrival(heard.instance(), heard.fact().rumor(), false)),
+                    heard.at(),
+                    heard.fact().rumor(),
                     () -> heard.instance() + " got " + heard.fact().rumor() + " twice");
     }
 
@@ -68,7 +75,10 @@ final class TopicInvariants {
             Object run = runByMessage.get(message.message());
             if (run == null) continue;
             Long before = latest.put(List.of(received.instance(), message.isSlow(), run), message.sequence());
-            checks.require(before == null || before < message.sequence(), received.at(), message.message(),
+            checks.require(
+                    before == null || before < message.sequence(),
+                    received.at(),
+                    message.message(),
                     () -> received.instance() + " got the sequence number " + message.sequence() + " after " + before);
         }
     }
@@ -79,54 +89,75 @@ final class TopicInvariants {
             for (Instance subscriber : history.running()) {
                 if (subscriber.readyAt() > published.at()) continue;
                 String message = published.fact().message();
-                boolean hasReceived = arrivals.containsKey(new Arrival(subscriber, message, false)) && arrivals.containsKey(new Arrival(subscriber, message, true));
+                boolean hasReceived = arrivals.containsKey(new Arrival(subscriber, message, false))
+                        && arrivals.containsKey(new Arrival(subscriber, message, true));
                 checks.require(
                         hasReceived
                                 || isReportedLost(history, subscriber, published)
                                 || Excuse.BEFORE_JOIN.applies(checks, wasAlone(history, subscriber, published)),
-                        published.at(), message, () -> subscriber + " got neither " + message + " nor a loss event");
+                        published.at(),
+                        message,
+                        () -> subscriber + " got neither " + message + " nor a loss event");
             }
     }
 
     /** Returns whether the subscriber had started cold, and had not met any other member yet. */
     private static boolean wasAlone(History history, Instance subscriber, Event<Published> published) {
         return ColdStarts.affected(history, published.at(), history.now())
-                && history.events(MemberWorkload.Joined.class).stream().noneMatch(joined -> joined.instance() == subscriber && joined.at() <= published.at());
+                && history.events(MemberWorkload.Joined.class).stream()
+                        .noneMatch(joined -> joined.instance() == subscriber && joined.at() <= published.at());
     }
 
     private static void noSilentGaps(History history, Checks checks) {
         Map<Arrival, Double> arrivals = arrivals(history);
         Map<List<Object>, List<Event<Published>>> streams = new LinkedHashMap<>();
         for (Event<Published> published : Values.finalReads(history, Published.class))
-            streams.computeIfAbsent(List.of(published.instance(), published.fact().topic()), stream -> new ArrayList<>()).add(published);
+            streams.computeIfAbsent(
+                            List.of(published.instance(), published.fact().topic()), stream -> new ArrayList<>())
+                    .add(published);
         for (Instance subscriber : history.running())
             for (List<Event<Published>> stream : streams.values()) {
-                List<Boolean> got = stream.stream().map(published -> arrivals.containsKey(new Arrival(subscriber, published.fact().message(), false))).toList();
+                List<Boolean> got = stream.stream()
+                        .map(published -> arrivals.containsKey(
+                                new Arrival(subscriber, published.fact().message(), false)))
+                        .toList();
                 for (Event<Published> published : stream.subList(got.indexOf(true) + 1, got.lastIndexOf(true) + 1)) {
                     String message = published.fact().message();
-                    checks.require(arrivals.containsKey(new Arrival(subscriber, message, false)) || isReportedLost(history, subscriber, published),
-                            published.at(), message, () -> subscriber + " got messages before and after " + message + ", but neither that nor a loss event");
+                    checks.require(
+                            arrivals.containsKey(new Arrival(subscriber, message, false))
+                                    || isReportedLost(history, subscriber, published),
+                            published.at(),
+                            message,
+                            () -> subscriber + " got messages before and after " + message
+                                    + ", but neither that nor a loss event");
                 }
             }
     }
 
     private static void retainedReachesNewcomers(History history, Checks checks) {
         Map<Arrival, Double> arrivals = arrivals(history);
-        double retention = (1 - RETENTION_MARGIN) * TopicWorkload.retention(history.setup()).toSeconds();
+        double retention = (1 - RETENTION_MARGIN)
+                * TopicWorkload.retention(history.setup()).toSeconds();
         if (hasAged(history, RETENTION_MARGIN * retention)) return;
         for (Event<Published> published : surviving(history, arrivals))
             for (Instance newcomer : history.running()) {
-                if (newcomer.readyAt() <= published.at() || published.fact().topic().equals(TopicWorkload.BRIEF)) continue;
+                if (newcomer.readyAt() <= published.at()
+                        || published.fact().topic().equals(TopicWorkload.BRIEF)) continue;
                 if (history.now() - published.at() > retention) continue;
                 String message = published.fact().message();
-                checks.require(arrivals.containsKey(new Arrival(newcomer, message, false)) || isReportedLost(history, newcomer, published),
-                        published.at(), message, () -> newcomer + " got neither " + message + " nor a loss event");
+                checks.require(
+                        arrivals.containsKey(new Arrival(newcomer, message, false))
+                                || isReportedLost(history, newcomer, published),
+                        published.at(),
+                        message,
+                        () -> newcomer + " got neither " + message + " nor a loss event");
             }
     }
 
     /** A forward jump of a wall clock looks like a suspend, so its node takes its messages to be that much older. */
     private static boolean hasAged(History history, double seconds) {
-        return history.events(Lifecycle.ClockJumped.class).stream().anyMatch(jump -> jump.fact().toMillis() - jump.fact().fromMillis() > 1_000 * seconds);
+        return history.events(Lifecycle.ClockJumped.class).stream()
+                .anyMatch(jump -> jump.fact().toMillis() - jump.fact().fromMillis() > 1_000 * seconds);
     }
 
     private static void receiptsAreTrue(History history, Checks checks) {
@@ -137,9 +168,15 @@ final class TopicInvariants {
                 // A process may freeze between its node's receipt and its listener.
                 boolean hasReceived = history.instances().stream()
                         .filter(instance -> instance.name().equals(name))
-                        .anyMatch(instance -> arrivals.getOrDefault(new Arrival(instance, message, false), History.NEVER) <= confirmed.at());
+                        .anyMatch(
+                                instance -> arrivals.getOrDefault(new Arrival(instance, message, false), History.NEVER)
+                                        <= confirmed.at());
                 if (hasReceived || !failedMeanwhile(history, confirmed, name))
-                    checks.require(hasReceived || history.setup().has(Option.REAL_PROCESSES), confirmed.at(), message, () -> name + " has not received " + message);
+                    checks.require(
+                            hasReceived || history.setup().has(Option.REAL_PROCESSES),
+                            confirmed.at(),
+                            message,
+                            () -> name + " has not received " + message);
             }
     }
 
@@ -158,19 +195,31 @@ final class TopicInvariants {
             if (!history.isHealthy(publish.at(), deadline)) continue;
             for (Instance subscriber : history.instances()) {
                 if (!subscriber.wasAwake(publish.at(), deadline)) continue;
-                double at = arrivals.getOrDefault(new Arrival(subscriber, publish.fact().message(), false), History.NEVER);
-                checks.require(at <= deadline, publish.at(), publish.fact().message(), () -> subscriber + " received " + publish.fact().message() + " at " + at + " s");
+                double at = arrivals.getOrDefault(
+                        new Arrival(subscriber, publish.fact().message(), false), History.NEVER);
+                checks.require(
+                        at <= deadline,
+                        publish.at(),
+                        publish.fact().message(),
+                        () -> subscriber + " received " + publish.fact().message() + " at " + at + " s");
             }
         }
     }
 
     private static void rumorsReachAll(History history, Checks checks) {
         double retention = (1 - RETENTION_MARGIN) * TopicWorkload.RETENTION.toSeconds();
-        if (!MemberWorkload.hasSettled(history) || hasAged(history, RETENTION_MARGIN * retention) || history.now() > retention) return;
-        Set<Arrival> heard = history.events(Heard.class).stream().map(event -> new Arrival(event.instance(), event.fact().rumor(), false)).collect(Collectors.toSet());
+        if (!MemberWorkload.hasSettled(history)
+                || hasAged(history, RETENTION_MARGIN * retention)
+                || history.now() > retention) return;
+        Set<Arrival> heard = history.events(Heard.class).stream()
+                .map(event -> new Arrival(event.instance(), event.fact().rumor(), false))
+                .collect(Collectors.toSet());
         for (Call<Gossip> gossip : Values.ofSurvivors(history, Gossip.class))
             for (Instance survivor : history.running())
-                checks.require(heard.contains(new Arrival(survivor, gossip.operation().rumor(), false)), gossip.invokedAt(), gossip.operation().rumor(),
+                checks.require(
+                        heard.contains(new Arrival(survivor, gossip.operation().rumor(), false)),
+                        gossip.invokedAt(),
+                        gossip.operation().rumor(),
                         () -> survivor + " has not heard " + gossip.operation().rumor());
     }
 
@@ -179,7 +228,9 @@ final class TopicInvariants {
         List<Instance> survivors = history.running();
         return Values.finalReads(history, Published.class).stream()
                 .filter(published -> published.instance().isRunning()
-                        || survivors.stream().anyMatch(survivor -> arrivals.containsKey(new Arrival(survivor, published.fact().message(), false))))
+                        || survivors.stream()
+                                .anyMatch(survivor -> arrivals.containsKey(
+                                        new Arrival(survivor, published.fact().message(), false))))
                 .toList();
     }
 
@@ -189,16 +240,21 @@ final class TopicInvariants {
                 .filter(loss -> loss.instance() == subscriber && loss.at() >= published.at())
                 .map(Event::fact)
                 .filter(loss -> loss.topic().equals(published.fact().topic()))
-                .anyMatch(loss -> loss.origin().isEmpty() || loss.origin().equals(published.instance().name()) && loss.first() <= sequence && sequence <= loss.last());
+                .anyMatch(loss -> loss.origin().isEmpty()
+                        || loss.origin().equals(published.instance().name())
+                                && loss.first() <= sequence
+                                && sequence <= loss.last());
     }
 
     private static Map<Arrival, Double> arrivals(History history) {
         Map<Arrival, Double> arrivals = new HashMap<>();
-        for (Event<Received> received : history.events(Received.class)) arrivals.putIfAbsent(arrival(received), received.at());
+        for (Event<Received> received : history.events(Received.class))
+            arrivals.putIfAbsent(arrival(received), received.at());
         return arrivals;
     }
 
     private static Arrival arrival(Event<Received> received) {
-        return new Arrival(received.instance(), received.fact().message(), received.fact().isSlow());
+        return new Arrival(
+                received.instance(), received.fact().message(), received.fact().isSlow());
     }
 }

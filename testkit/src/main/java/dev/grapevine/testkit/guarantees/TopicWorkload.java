@@ -63,20 +63,29 @@ final class TopicWorkload implements Workload {
     public void start(Instance instance) {
         for (String name : TOPICS) {
             Topic<byte[]> topic = topic(instance, name);
-            topic.onMessage(message -> instance.record(new Received(name, Values.label(message.value()), message.sequence(), false)));
+            topic.onMessage(message ->
+                    instance.record(new Received(name, Values.label(message.value()), message.sequence(), false)));
             topic.onMessage(message -> {
                 RegisterWorkload.blockIfSlow(instance);
                 instance.record(new Received(name, Values.label(message.value()), message.sequence(), true));
             });
             topic.onLost(loss -> instance.record(
-                    loss instanceof Topic.Loss.Range(String origin, long first, long last) ? new Lost(name, origin, first, last) : new Lost(name, "", 0, 0)));
+                    loss instanceof Topic.Loss.Range(String origin, long first, long last)
+                            ? new Lost(name, origin, first, last)
+                            : new Lost(name, "", 0, 0)));
         }
         instance.node().onRumor(Codec.STRING, rumor -> instance.record(new Heard(rumor.value())));
     }
 
     private static Topic<byte[]> topic(Instance instance, String name) {
-        Duration retention = name.equals(BRIEF) ? Duration.ofSeconds(5) : retention(instance.history().setup());
-        return instance.node().topic(name, Codec.BYTES, new TopicOptions(name.equals(RELIABLE) ? Guarantee.RELIABLE : Guarantee.FIFO, retention));
+        Duration retention = name.equals(BRIEF)
+                ? Duration.ofSeconds(5)
+                : retention(instance.history().setup());
+        return instance.node()
+                .topic(
+                        name,
+                        Codec.BYTES,
+                        new TopicOptions(name.equals(RELIABLE) ? Guarantee.RELIABLE : Guarantee.FIFO, retention));
     }
 
     @Override
@@ -94,7 +103,8 @@ final class TopicWorkload implements Workload {
         if (random.nextBoolean()) return;
         String topic = random.nextInt(3) == 0 ? BRIEF : instance.pick(TOPICS);
         int count = random.nextInt(6) == 0 ? 4 : 1; // several at once share a batch
-        for (int i = 0; i < count; i++) publish(instance, topic, random.nextInt(15) == 0 ? 5_000 : Values.padding(instance, 30));
+        for (int i = 0; i < count; i++)
+            publish(instance, topic, random.nextInt(15) == 0 ? 5_000 : Values.padding(instance, 30));
     }
 
     @Override
@@ -106,7 +116,9 @@ final class TopicWorkload implements Workload {
 
     private static void publish(Instance instance, String name, int bytes) {
         String message = instance.unique("m");
-        instance.call(new Publish(name, message, bytes), () -> topic(instance, name).publish(Values.of(message, bytes)))
+        instance.call(
+                        new Publish(name, message, bytes),
+                        () -> topic(instance, name).publish(Values.of(message, bytes)))
                 .thenAccept(publication -> {
                     instance.record(new Published(name, message, publication.sequence()));
                     if (name.equals(RELIABLE)) awaitReceipts(instance, message, publication);
@@ -116,9 +128,10 @@ final class TopicWorkload implements Workload {
     private static void awaitReceipts(Instance instance, String message, Topic.Publication publication) {
         double since = instance.history().now();
         List<String> live = new ArrayList<>(MemberWorkload.liveMembers(instance));
-        instance.call(new AwaitReceipts(message, RECEIPT_TIMEOUT), publication::deliveredToAll).thenRun(() -> {
-            live.retainAll(MemberWorkload.liveMembers(instance));
-            instance.record(new Confirmed(message, since, live));
-        });
+        instance.call(new AwaitReceipts(message, RECEIPT_TIMEOUT), publication::deliveredToAll)
+                .thenRun(() -> {
+                    live.retainAll(MemberWorkload.liveMembers(instance));
+                    instance.record(new Confirmed(message, since, live));
+                });
     }
 }

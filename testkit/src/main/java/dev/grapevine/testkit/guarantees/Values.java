@@ -38,7 +38,9 @@ final class Values {
 
     /** Returns the acknowledged calls of survivors, whose effect must be there in the end. */
     static <T> List<Call<T>> ofSurvivors(History history, Class<T> type) {
-        return history.calls(type).stream().filter(call -> call.succeeded() && call.caller().isRunning()).toList();
+        return history.calls(type).stream()
+                .filter(call -> call.succeeded() && call.caller().isRunning())
+                .toList();
     }
 
     /** Returns the final reads, if the cluster had settled by then. */

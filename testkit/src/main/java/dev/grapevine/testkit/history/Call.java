@@ -19,7 +19,8 @@ public final class Call<T> {
      */
     public record Failure(String type, String reason, String message, List<String> missing) {
         static Failure of(Throwable thrown) {
-            Throwable error = thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+            Throwable error =
+                    thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
             String reason = switch (error) {
                 case RpcException rpc -> rpc.reason().name();
                 case RejectedException rejected -> rejected.reason().name();
@@ -108,7 +109,9 @@ public final class Call<T> {
 
     @Override
     public String toString() {
-        String outcome = endedAt == History.NEVER ? "never completed" : failure == null ? "succeeded" : "failed: " + failure.message();
+        String outcome = endedAt == History.NEVER
+                ? "never completed"
+                : failure == null ? "succeeded" : "failed: " + failure.message();
         return operation + " of " + caller + " " + outcome;
     }
 }

@@ -36,7 +36,10 @@ public final class History {
     final List<Disturbance> active = new ArrayList<>(); // may still have some that have ended
     final List<Period> calmPeriods = new ArrayList<>();
     final List<Period> recoveries = new ArrayList<>();
-    @Nullable Consumer<Event<?>> destination;
+
+    @Nullable
+    Consumer<Event<?>> destination;
+
     double end = NEVER;
 
     History(Setup setup, DoubleSupplier clock) {
@@ -57,11 +60,15 @@ public final class History {
 
     private void keep(Event<?> event) {
         events.add(event);
-        eventsByType.computeIfAbsent(event.fact().getClass(), type -> new ArrayList<>()).add(event);
+        eventsByType
+                .computeIfAbsent(event.fact().getClass(), type -> new ArrayList<>())
+                .add(event);
         if (event.fact() instanceof Call.Invoked(Object operation)) {
             Call<?> call = new Call<>(event.instance(), operation, event.at());
             event.instance().calls.add(call);
-            callsByType.computeIfAbsent(operation.getClass(), type -> new ArrayList<>()).add(call);
+            callsByType
+                    .computeIfAbsent(operation.getClass(), type -> new ArrayList<>())
+                    .add(call);
         } else if (event.fact() instanceof Call.Completed completed)
             event.instance().calls.get(completed.number()).end(event.at(), completed.failure());
     }
@@ -71,7 +78,8 @@ public final class History {
             case Call.Invoked(Lifecycle.Leave leave) -> instance.leavingAt = at;
             case Lifecycle.Ready ready -> instance.readyAt = at;
             case Lifecycle.Frozen frozen -> instance.freezes.add(new Period(at, NEVER));
-            case Lifecycle.Resumed resumed -> instance.freezes.add(new Period(instance.freezes.removeLast().from(), at));
+            case Lifecycle.Resumed resumed ->
+                instance.freezes.add(new Period(instance.freezes.removeLast().from(), at));
             case Lifecycle.Ended ended -> {
                 instance.endedAt = at;
                 running.remove(instance);
@@ -132,7 +140,8 @@ public final class History {
         List<Disturbance.Cause> wanted = List.of(causes);
         List<Disturbance> found = new ArrayList<>();
         for (Disturbance next : disturbances)
-            if (next.from() <= to && next.to() >= from && (wanted.isEmpty() || wanted.contains(next.cause()))) found.add(next);
+            if (next.from() <= to && next.to() >= from && (wanted.isEmpty() || wanted.contains(next.cause())))
+                found.add(next);
         return found;
     }
 

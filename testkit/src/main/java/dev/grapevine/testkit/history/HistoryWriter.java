@@ -80,9 +80,10 @@ public final class HistoryWriter {
 
     private void setCalm(boolean isCalm) {
         if (isCalm == isCalm()) return;
-        history.calmPeriods.add(isCalm
-                ? new Period(history.now(), History.NEVER)
-                : new Period(history.calmPeriods.removeLast().from(), history.now()));
+        history.calmPeriods.add(
+                isCalm
+                        ? new Period(history.now(), History.NEVER)
+                        : new Period(history.calmPeriods.removeLast().from(), history.now()));
     }
 
     /** Records one of the {@link History#recoveries}, which ends now if the cluster {@link #isCalm}, and otherwise never. */

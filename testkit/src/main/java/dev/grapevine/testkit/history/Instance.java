@@ -33,7 +33,10 @@ public final class Instance {
     private final long startedAtMillis;
     final List<Call<?>> calls = new ArrayList<>();
     final List<Period> freezes = new ArrayList<>();
-    @Nullable Grapevine node;
+
+    @Nullable
+    Grapevine node;
+
     volatile double readyAt = History.NEVER;
     volatile double leavingAt = History.NEVER;
     double endedAt = History.NEVER;
@@ -59,7 +62,8 @@ public final class Instance {
      * @throws IllegalStateException if the history is finished, since an invariant may only read facts
      */
     public Grapevine node() {
-        if (node == null) throw new IllegalStateException("the node of " + this + " is gone: record what an invariant needs");
+        if (node == null)
+            throw new IllegalStateException("the node of " + this + " is gone: record what an invariant needs");
         return node;
     }
 
@@ -95,8 +99,10 @@ public final class Instance {
             number = invocations++;
             record(new Call.Invoked(operation));
         }
-        return invocation.get().whenComplete((result, error) ->
-                record(new Call.Completed(number, operation, error == null ? null : Call.Failure.of(error))));
+        return invocation
+                .get()
+                .whenComplete((result, error) ->
+                        record(new Call.Completed(number, operation, error == null ? null : Call.Failure.of(error))));
     }
 
     /** Returns the wall clock of this process in epoch milliseconds, which faults move. */
