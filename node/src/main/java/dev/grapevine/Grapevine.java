@@ -136,7 +136,8 @@ public interface Grapevine extends AutoCloseable {
     /**
      * Returns a future that completes when this node has caught up with its peers as of this call: replicated state,
      * rumors and retained topic messages. Use it as a readiness check after startup. Only a member that has itself
-     * caught up can confirm that; if all such members become unreachable, this node keeps waiting for them.
+     * caught up can confirm that; if all such members become unreachable, this node keeps waiting for them. It
+     * does not wait for the node state of failed members.
      *
      * <p>At a cold start nobody has caught up. The future then completes when this node has the data of all live
      * members, and every seed has responded, is this node, or has been silent for the {@link Builder#coldStartTimeout}.

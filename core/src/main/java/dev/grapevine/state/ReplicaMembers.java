@@ -197,6 +197,12 @@ final class ReplicaMembers {
         return member != null && member.generation() == origin.runId();
     }
 
+    /** Returns whether the origin is the node state of a member that has failed. */
+    boolean isOfFailedMember(Origin origin) {
+        Member member = origin.shared() ? null : get(origin.node());
+        return member != null && !member.isLive();
+    }
+
     /** Returns an equal origin whose name is the member's string, so that a node keeps each name only once. */
     Origin withSharedName(Origin origin) {
         Member member = origin.shared() ? null : get(origin.node());

@@ -583,10 +583,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         });
     }
 
-    /** Each range is one complete version, a {@link PartialRange}, or the progress of the history. */
+    /**
+     * Each range is one complete version, a {@link PartialRange}, or the progress of the history. The node state of failed
+     * members is left out, because a newcomer that does not list one of them can never take it.
+     */
     @Override
     public List<SequenceRange> syncRanges() {
-        List<SequenceRange> ranges = rangesOf(log -> true);
+        List<SequenceRange> ranges = rangesOf(log -> !context.members.isOfFailedMember(log.origin));
         for (OriginLog log : store.logs.all())
             if (log.origin.shared() && log.outOfOrderHash() != 0) ranges.add(PartialRange.of(log));
         long progress = store.logs.position().progress();

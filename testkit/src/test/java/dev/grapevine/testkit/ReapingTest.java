@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
@@ -11,6 +12,8 @@ import dev.grapevine.transport.TransportMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -50,6 +53,36 @@ class ReapingTest {
         cluster.eventually("the entry is dropped", Duration.ofDays(2), () -> changes.contains(Kind.REAPED));
         assertThat(cluster.node(1).member("node-2")).isEmpty();
         assertThat(changes).endsWith(Kind.FAILED, Kind.LEFT, Kind.REAPED);
+    }
+
+    /** Beyond their limit, members list different failed members, and nobody can take the node state of all of them. */
+    @Test
+    void aNewcomerDoesNotWaitForTheNodeStateOfFailedMembersThatItDoesNotList() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(6, 1)) {
+            cluster.shrinkLimits(Map.of(Limit.FAILED_MEMBERS, 2));
+            cluster.awaitJoined();
+            for (Grapevine node : cluster.nodes())
+                node.state().nodeState(Codec.STRING).put("role", "db");
+            cluster.runFor(Duration.ofSeconds(5));
+            // A member that joins later does not know which of these failed first.
+            cluster.crash(3);
+            cluster.runFor(Duration.ofSeconds(30));
+            cluster.crash(2);
+            cluster.runFor(Duration.ofSeconds(30));
+            Grapevine later = cluster.add();
+            later.initialSync().join();
+            cluster.crash(4);
+            cluster.runFor(Duration.ofSeconds(30));
+            assertThat(failed(cluster.node(0))).containsExactly("node-2", "node-4");
+            assertThat(failed(later)).containsExactly("node-3", "node-4");
+
+            for (int newcomers = 0; newcomers < 3; newcomers++)
+                cluster.add().initialSync().join();
+        }
+    }
+
+    private static List<String> failed(Grapevine node) {
+        return node.members().stream().filter(member -> !member.isLive()).map(Member::name).sorted().toList();
     }
 
     /** Over TCP a join comes on a stream of its own, on which nobody used to tell the joiner that it had been reaped. */
