@@ -68,6 +68,7 @@ final class Cluster implements AutoCloseable {
 
     Revision revision;
     boolean isRollingOut;
+    boolean hasImpostor;
 
     /** The partition into which the next process starts, if any. */
     @Nullable

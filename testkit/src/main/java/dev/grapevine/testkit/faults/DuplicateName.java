@@ -22,13 +22,15 @@ final class DuplicateName {
 
     /**
      * Runs the impostor only while nothing disturbs the cluster. Where the established member does not respond, the
-     * impostor rightly takes the name, and a history cannot tell two members of one name apart.
+     * impostor rightly takes the name, and a history cannot tell two members of one name apart. For that reason there is
+     * only one at a time: two could admit each other.
      */
     static void inject(Injection fault) {
         Cluster cluster = fault.cluster;
         double seconds = Math.min(fault.seconds, MAX_SECONDS);
-        if (!cluster.await(cluster.writer::isCalm, MAX_SECONDS)) return;
+        if (!cluster.await(() -> cluster.writer.isCalm() && !cluster.hasImpostor, MAX_SECONDS)) return;
         fault.victim().ifPresent(victim -> {
+            cluster.hasImpostor = true;
             victim.record(new ImpostorStarted());
             SimulatedCluster impostor = start(cluster, victim);
             for (double left = seconds; left > 0 && cluster.writer.isCalm(); left -= POLL_INTERVAL)
@@ -36,6 +38,7 @@ final class DuplicateName {
             if (fault.random.nextBoolean()) impostor.crash(0);
             else impostor.powerOff(0);
             victim.record(new ImpostorStopped());
+            cluster.hasImpostor = false;
         });
     }
 

@@ -254,6 +254,7 @@ final class HealthInvariants {
     }
 
     private static void isolationIsVisible(History history, Checks checks) {
+        if (history.setup().has(Option.EARLY_REAPING)) return; // it may be the only member that is left
         for (Disturbance partition : history.disturbances(Cause.PARTITION)) {
             double at = partition.from() + ISOLATION + 1;
             List<Instance> running = history.instances().stream()

@@ -144,6 +144,7 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
     private static boolean wasTakenForGone(History history) {
         return history.setup().has(Option.DISKS)
                 || history.setup().has(Option.EARLY_REAPING)
+                || history.setup().limits().containsKey(Limit.TOMBSTONES) && wasEverSeparated(history)
                 || history.had(0, history.now(), Cause.UNLISTED_PODS);
     }
 
