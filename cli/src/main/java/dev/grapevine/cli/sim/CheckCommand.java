@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
             "  # A year of rollouts, crashes and zone outages on Kubernetes",
             "  grapevine sim check --only pod-life --nodes 3 --faults 200 --seeds 1",
             "  # What a known fault looks like",
-            "  grapevine sim check --find idle-peer-costs-lease --duration 5m",
+            "  grapevine sim check --find idle-peer-costs-lease --only locks,arbiter,crash,pause",
             "  # One history again, with all its events",
             "  grapevine sim check --replay 'seed=7 members=2 locks arbiter crash(20,30,1)' --list"
         })
@@ -122,6 +122,8 @@ public final class CheckCommand extends ReportingCommand {
             boolean isFinished = !interrupts.cancelled().get();
             Page page =
                     replayed == null ? CheckPage.ofSearch(report, isFinished) : CheckPage.ofReplay(report, isFinished);
+            if (knownFault != null && report.failures().isEmpty())
+                page.text(knownFault + " has not shown yet: search for longer, or narrow the search with --only.");
             return output.show(new Result(report.passed(), isFinished, report), page, report.passed() && isFinished);
         } finally {
             NODES.setLevel(before);

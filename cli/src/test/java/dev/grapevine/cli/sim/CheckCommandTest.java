@@ -1,0 +1,51 @@
+package dev.grapevine.cli.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.cli.Main;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CheckCommandTest {
+    private static String check(int exitCode, String... options) {
+        StringWriter out = new StringWriter();
+        String[] args = Stream.concat(Stream.of("sim", "check"), Stream.of(options)).toArray(String[]::new);
+        assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), args)).as("%s", out).isEqualTo(exitCode);
+        return out.toString();
+    }
+
+    @Test
+    void aSearchThatPassesSaysWhatItHasCovered() {
+        assertThat(check(0, "--only", "sets,crash", "--nodes", "2", "--faults", "1", "--seeds", "2"))
+                .contains("2 histories from seed 1", "members-converge", "never reached");
+    }
+
+    @Test
+    void aFailureHasATimelineAndItsCommand(@TempDir Path folder) {
+        Path report = folder.resolve("check.html");
+
+        assertThat(check(1, "--replay", "seed=1 members=2 locks arbiter pause(20,20,1)", "--report", report.toString()))
+                .contains("others-cost-no-lease is violated", "is paused", "--replay 'seed=1 members=2");
+        assertThat(report).content().contains("others-cost-no-lease");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--only lcoks   | lcoks",
+                "--find nothing | nothing",
+                "--nodes 31     | --nodes",
+                "--list         | needs --replay",
+                "--replay rings | seed"
+            })
+    void badInputGetsOneLine(String options, String expected) {
+        assertThat(check(2, options.split(" "))).contains(expected).hasLineCount(1);
+    }
+}

@@ -1,0 +1,96 @@
+package dev.grapevine.testkit.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.PNCounter;
+import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Workload;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CheckerTest {
+    record Sold(long ticket) {}
+
+    /** The example of the guide: a counter is no sequence. */
+    private static Checker tickets() {
+        Workload tickets = instance -> {
+            PNCounter sold = instance.node().state().counter("sold");
+            instance.record(new Sold(sold.value()));
+            sold.add(1);
+        };
+        Invariant soldOnce = new Invariant("sold-once", (history, checks) -> {
+            Set<Sold> seen = new HashSet<>();
+            for (Event<Sold> sale : history.events(Sold.class))
+                checks.require(seen.add(sale.fact()), sale, () -> "this ticket was sold before");
+        });
+        return new Checker().workload("tickets", () -> tickets).invariant(soldOnce).only("tickets").threads(1);
+    }
+
+    @Test
+    void aBugOfTheUserIsFoundShrunkAndReplayed() {
+        Report report = tickets().members(3).faults(4).run();
+
+        assertThat(report.failures()).singleElement().satisfies(failure -> {
+            assertThat(failure.invariant()).isEqualTo("sold-once");
+            assertThat(failure.plan().chars().filter(c -> c == '(')).as(failure.plan()).hasSizeLessThanOrEqualTo(1);
+            assertThat(failure.timeline()).anyMatch(line -> line.text().startsWith("Sold"));
+            assertThat(tickets().replay(failure.plan()).failures()).containsExactly(failure);
+            assertThatThrownBy(report::assertPassed).hasMessageContainingAll("sold before", failure.plan());
+        });
+    }
+
+    @Test
+    void aPlanDeterminesItsHistory() {
+        String plan = "members=2 locks sets disks tls crash(5,3,1) partition(1,4,2)";
+
+        assertThat(lines("seed=1 " + plan)).isEqualTo(lines("seed=1 " + plan)).isNotEqualTo(lines("seed=2 " + plan));
+    }
+
+    private static List<Failure.Line> lines(String plan) {
+        List<Failure.Line> lines = new ArrayList<>();
+        new Checker().replay(plan, lines::add);
+        return lines;
+    }
+
+    @Test
+    void aWorkloadThatThrowsIsAFailure() {
+        Workload broken = instance -> {
+            throw new IllegalStateException("out of tickets");
+        };
+
+        Report report = new Checker().workload("broken", () -> broken).replay("seed=1 members=1 broken");
+
+        assertThat(report.failures()).singleElement().satisfies(failure -> {
+            assertThat(failure.invariant()).isEqualTo("no-exception");
+            assertThat(failure.message()).contains("out of tickets");
+        });
+    }
+
+    @Test
+    void aKnownFaultIsRecognizedByItsSituation() {
+        Report report = new Checker().replay("seed=1 members=2 locks arbiter pause(20,20,1)");
+
+        assertThat(report.failures()).extracting(Failure::knownFault).containsExactly("idle-peer-costs-lease");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "seed=1 members=2 lcoks           | lcoks",
+                "seed=1 members=2 locks crash(1)  | crash(1)",
+                "seed=1 members=31 locks          | 31",
+                "seed=1 members=2 tombstones=many | many"
+            })
+    void aMalformedPlanIsRejectedWithItsWrongPart(String plan, String wrong) {
+        assertThatIllegalArgumentException().isThrownBy(() -> new Checker().replay(plan)).withMessageContaining(wrong);
+    }
+}

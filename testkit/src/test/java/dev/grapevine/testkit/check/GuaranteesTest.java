@@ -1,0 +1,64 @@
+package dev.grapevine.testkit.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.testkit.guarantees.Guarantees;
+import dev.grapevine.testkit.guarantees.KnownFault;
+import dev.grapevine.testkit.history.Invariant;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The page of guarantees says what the checker checks, and a short search finds them kept. */
+class GuaranteesTest {
+    private static final Pattern ROW = Pattern.compile("(?m)^\\| \\[?`([a-z-]+)`\\S* \\| (.*) \\|$");
+
+    @Test
+    void eachInvariantIsASentenceOfThePage() throws IOException {
+        List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
+        Guarantees.INVARIANTS.stream().map(Invariant::name).forEach(names::add);
+
+        assertThat(rows("# Guarantees", "## Excuses")).containsExactlyInAnyOrderElementsOf(names);
+    }
+
+    @Test
+    void eachExcuseIsASentenceOfThePage() throws IOException {
+        assertThat(rows("## Excuses", "## Known faults")).containsExactlyElementsOf(Guarantees.excuses());
+    }
+
+    @Test
+    void eachKnownFaultIsASentenceOfThePageAndNamesInvariants() throws IOException {
+        assertThat(rows("## Known faults", "## Other exceptions"))
+                .containsExactlyElementsOf(KnownFault.ALL.stream().map(KnownFault::name).toList());
+        assertThat(Guarantees.INVARIANTS.stream().map(Invariant::name))
+                .containsAll(KnownFault.ALL.stream().flatMap(known -> known.invariants().stream()).toList());
+    }
+
+    @Test
+    void aFewHistoriesKeepThem() {
+        new Checker().threads(1).members(3).faults(2).histories(4).run().assertPassed();
+    }
+
+    @Test
+    @Tag("slow")
+    void aShortSearchKeepsThem() {
+        new Checker().threads(1).histories(30).run().assertPassed();
+    }
+
+    /** Returns the names in the tables between two headings, each of which has one sentence. */
+    private static List<String> rows(String from, String to) throws IOException {
+        String page = Files.readString(Path.of("../docs/reference/guarantees.md"));
+        return ROW.matcher(page.substring(page.indexOf(from), page.indexOf(to)))
+                .results()
+                .map(row -> {
+                    assertThat(row.group(2)).endsWith(".").doesNotContain(". ");
+                    return row.group(1);
+                })
+                .toList();
+    }
+}
