@@ -82,7 +82,11 @@ class ReapingTest {
     }
 
     private static List<String> failed(Grapevine node) {
-        return node.members().stream().filter(member -> !member.isLive()).map(Member::name).sorted().toList();
+        return node.members().stream()
+                .filter(member -> !member.isLive())
+                .map(Member::name)
+                .sorted()
+                .toList();
     }
 
     /** Over TCP a join comes on a stream of its own, on which nobody used to tell the joiner that it had been reaped. */

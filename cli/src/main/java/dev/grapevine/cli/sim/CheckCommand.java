@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -68,7 +69,7 @@ public final class CheckCommand extends ReportingCommand {
             names = "--only",
             paramLabel = "PART",
             split = ",",
-            description = "Use exactly these workloads, options or faults; see --parts.")
+            description = "Use these workloads, options or faults, and no others of their sort; see --parts.")
     private List<String> only = new ArrayList<>();
 
     @Option(
@@ -113,6 +114,12 @@ public final class CheckCommand extends ReportingCommand {
         }
         if (listsEvents && plan == null)
             throw output.usageError("--list needs --replay, since a search has too many events");
+        boolean shapesSearch =
+                Stream.of(seeds, duration, nodes, faults, knownFault).anyMatch(Objects::nonNull)
+                        || !only.isEmpty()
+                        || !without.isEmpty();
+        if (plan != null && shapesSearch)
+            throw output.usageError("--replay takes no options of a search: edit the plan instead");
         Level before = NODES.getLevel();
         NODES.setLevel(Level.OFF); // the warnings of thousands of simulated nodes
         try (InterruptHandler interrupts = new InterruptHandler()) {
@@ -124,7 +131,8 @@ public final class CheckCommand extends ReportingCommand {
                     replayed == null ? CheckPage.ofSearch(report, isFinished) : CheckPage.ofReplay(report, isFinished);
             if (knownFault != null && report.failures().isEmpty())
                 page.text(knownFault + " has not shown yet: search for longer, or narrow the search with --only.");
-            return output.show(new Result(report.passed(), isFinished, report), page, report.passed() && isFinished);
+            boolean passed = report.passed() && isFinished;
+            return output.show(new Result(passed, isFinished, report), page, passed);
         } finally {
             NODES.setLevel(before);
         }
@@ -147,23 +155,23 @@ public final class CheckCommand extends ReportingCommand {
         Duration limit = duration;
         long total = limit == null ? Objects.requireNonNullElse(seeds, (long) DEFAULT_SEEDS) : limit.toSeconds();
         try (Progress progress = output.progress(limit == null ? "histories" : "seconds", total)) {
-            return checker.listener(new Checker.Listener() {
-                        @Override
-                        public void onHistory(long histories) {
-                            progress.stepTo(
-                                    limit == null
-                                            ? histories
-                                            : Math.min(total, (System.nanoTime() - startNanos) / 1_000_000_000));
-                            if (limit != null) progress.note(histories + " histories");
-                        }
+            checker.listener(new Checker.Listener() {
+                @Override
+                public void onHistory(long histories) {
+                    progress.stepTo(
+                            limit == null
+                                    ? histories
+                                    : Math.min(total, (System.nanoTime() - startNanos) / 1_000_000_000));
+                    if (limit != null) progress.note(histories + " histories");
+                }
 
-                        @Override
-                        public void onShrinking(String invariant, String found) {
-                            progress.note("shrinking");
-                            output.printError(invariant + " is violated; shrinking " + found);
-                        }
-                    })
-                    .run();
+                @Override
+                public void onShrinking(String invariant, String found) {
+                    progress.note("shrinking");
+                    output.printError(invariant + " is violated; shrinking " + found);
+                }
+            });
+            return output.validated(checker::run);
         }
     }
 

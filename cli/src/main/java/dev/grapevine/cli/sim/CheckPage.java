@@ -28,8 +28,9 @@ final class CheckPage {
     static Page ofSearch(Report report, boolean isFinished) {
         Page page = new Page(String.format(
                 Locale.ROOT,
-                "%,d histories from seed %d on: %,.1f simulated hours in %,.0f s",
+                "%,d %s from seed %d on: %,.1f simulated hours in %,.0f s",
                 report.histories(),
+                report.histories() == 1 ? "history" : "histories",
                 report.firstSeed(),
                 report.simulatedSeconds() / 3_600,
                 report.seconds()));

@@ -15,8 +15,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CheckCommandTest {
     private static String check(int exitCode, String... options) {
         StringWriter out = new StringWriter();
-        String[] args = Stream.concat(Stream.of("sim", "check"), Stream.of(options)).toArray(String[]::new);
-        assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), args)).as("%s", out).isEqualTo(exitCode);
+        String[] args =
+                Stream.concat(Stream.of("sim", "check"), Stream.of(options)).toArray(String[]::new);
+        assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), args))
+                .as("%s", out)
+                .isEqualTo(exitCode);
         return out.toString();
     }
 
@@ -43,7 +46,10 @@ class CheckCommandTest {
                 "--find nothing | nothing",
                 "--nodes 31     | --nodes",
                 "--list         | needs --replay",
-                "--replay rings | seed"
+                "--replay rnigs | rnigs",
+                "--replay rings --nodes 5 | edit the plan",
+                "--only locks --without locks | both wanted and excluded",
+                "--only tcp-only,tcp-dropped | does not go with"
             })
     void badInputGetsOneLine(String options, String expected) {
         assertThat(check(2, options.split(" "))).contains(expected).hasLineCount(1);

@@ -62,6 +62,7 @@ public final class Checker {
     private final Map<String, Supplier<? extends Workload>> workloads = new TreeMap<>();
     private final List<Invariant> invariants = new ArrayList<>(Guarantees.INVARIANTS);
     private final Set<String> only = new TreeSet<>();
+    private final Set<String> named = new TreeSet<>(); // those of only that come from no preset
     private final Set<String> without = new TreeSet<>();
     private Consumer<Grapevine.Builder> customizer = builder -> {};
     private Listener listener = new Listener() {};
@@ -134,21 +135,28 @@ public final class Checker {
      * Fixes some {@link #parts}. If it names workloads, each history has exactly those; likewise for options. If it names
      * faults, no others happen. The preset {@code pod-life} stands for the life of a service on Kubernetes.
      *
-     * @throws IllegalArgumentException if a name is unknown
+     * @throws IllegalArgumentException if a name is unknown, or both wanted and excluded
      */
     public Checker only(String... names) {
         only.addAll(known(names));
+        named.addAll(List.of(names));
+        for (String name : names) requireConsistent(name, without.contains(name));
         return this;
     }
 
     /**
      * Keeps some {@link #parts} out of every history.
      *
-     * @throws IllegalArgumentException if a name is unknown
+     * @throws IllegalArgumentException if a name is unknown, or both wanted and excluded
      */
     public Checker without(String... names) {
         without.addAll(known(names));
+        for (String name : names) requireConsistent(name, named.contains(name));
         return this;
+    }
+
+    private static void requireConsistent(String name, boolean isInBoth) {
+        if (isInBoth) throw new IllegalArgumentException(name + " is both wanted and excluded: remove one of the two");
     }
 
     private List<String> known(String... names) {
@@ -200,7 +208,7 @@ public final class Checker {
     }
 
     /**
-     * Ends the search after so much real time. Shrinking takes some more.
+     * Ends the search after so much real time, but not before its first history. Shrinking takes some more.
      *
      * @throws IllegalArgumentException unless it is positive
      */
@@ -267,6 +275,7 @@ public final class Checker {
     /**
      * Runs the search.
      *
+     * @throws IllegalArgumentException if {@link #only} names options that exclude each other
      * @throws IllegalStateException if an invariant throws an exception
      */
     public Report run() {
@@ -282,7 +291,7 @@ public final class Checker {
         AtomicBoolean hasThrown = new AtomicBoolean();
         BooleanSupplier isOver = () -> isCancelled.getAsBoolean()
                 || hasThrown.get()
-                || limit != null && tally.seconds() >= limit.toMillis() / 1e3;
+                || limit != null && tally.histories() > 0 && tally.seconds() >= limit.toMillis() / 1e3;
         AtomicLong next = new AtomicLong(firstSeed);
         Runnable search = () -> {
             for (long seed;
@@ -299,11 +308,9 @@ public final class Checker {
         List<Failure> failures = new ArrayList<>();
         for (Tally.Found first : keepsGoing || found.isEmpty() ? found : found.subList(0, 1))
             failures.add(shrink(runner, first));
+        boolean hasAllParts = only.isEmpty() && workloads.keySet().containsAll(without) && members == 0;
         return tally.report(
-                firstSeed,
-                seconds,
-                failures,
-                only.isEmpty() && workloads.keySet().containsAll(without) && members == 0);
+                firstSeed, seconds, failures, failures.isEmpty() ? tally.hardlyApplied(hasAllParts) : List.of());
     }
 
     private static void inParallel(List<Runnable> tasks, AtomicBoolean hasThrown) {
@@ -351,6 +358,6 @@ public final class Checker {
             verdict.findings().forEach(finding -> failures.add(verdict.toFailure(finding)));
             lines.ifPresent(consumer -> Timeline.of(verdict.history()).forEach(consumer));
         });
-        return tally.report(plan.setup().seed(), tally.seconds(), failures, false);
+        return tally.report(plan.setup().seed(), tally.seconds(), failures, List.of());
     }
 }

@@ -11,8 +11,8 @@ import java.util.Map;
  * @param simulatedSeconds the sum of the lengths of its histories
  * @param failures the first of each invariant, shrunk
  * @param applied for each invariant, the number of histories in which it had something to check and needed no excuse
- * @param hardlyApplied the invariants for which that is below one in a thousand; empty unless the search had 3,000
- *     histories and all parts
+ * @param hardlyApplied your own invariants for which that is zero; after 3,000 histories with all parts, also Grapevine's
+ *     for which it is below one in a thousand
  * @param excuses for each excuse, the number of histories that used it
  * @param knownFaults those that are not fixed yet
  * @param unreached the coverage probes that nothing in this JVM hit during the search, and the limits that it never crossed
@@ -35,9 +35,9 @@ public record Report(
      */
     public record Known(String name, long histories, double firstAfter) {}
 
-    /** Returns whether no invariant was violated, except by known faults, and none was hardly applied. */
+    /** Returns whether a history was checked, no invariant was violated, except by known faults, and none was hardly applied. */
     public boolean passed() {
-        return failures.isEmpty() && hardlyApplied.isEmpty();
+        return histories > 0 && failures.isEmpty() && hardlyApplied.isEmpty();
     }
 
     /** @throws AssertionError with the failures and their timelines, unless it {@link #passed} */

@@ -73,7 +73,7 @@ final class Runner {
                 Thread.currentThread().interrupt();
                 return cancel(started);
             } catch (java.util.concurrent.ExecutionException e) {
-                throw new IllegalStateException("cannot check the plan " + plan, e.getCause());
+                throw new IllegalStateException("cannot check the plan " + plan + ": " + e.getCause(), e.getCause());
             }
         }
     }

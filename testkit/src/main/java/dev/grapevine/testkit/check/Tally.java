@@ -31,6 +31,7 @@ final class Tally {
     private final Map<String, Long> excuses = new LinkedHashMap<>();
     private final Map<String, Report.Known> known = new LinkedHashMap<>();
     private final Map<String, Found> found = new TreeMap<>();
+    private final List<String> own;
     private final String wanted;
     private long histories;
     private double simulatedSeconds;
@@ -38,6 +39,10 @@ final class Tally {
     /** @param wanted the name of a known fault that counts as a failure; empty for none */
     Tally(List<Invariant> invariants, String wanted) {
         this.wanted = wanted;
+        own = invariants.stream()
+                .filter(invariant -> !Guarantees.INVARIANTS.contains(invariant))
+                .map(Invariant::name)
+                .toList();
         applied.put(Guarantees.NO_EXCEPTION, 0L);
         invariants.forEach(invariant -> applied.put(invariant.name(), 0L));
         Guarantees.excuses().forEach(excuse -> excuses.put(excuse, 0L));
@@ -86,13 +91,19 @@ final class Tally {
                 .toList();
     }
 
-    /** @param isComplete whether the search could use all parts, so that every invariant had its chance */
-    synchronized Report report(long firstSeed, double seconds, List<Failure> failures, boolean isComplete) {
-        List<String> hardlyApplied = !isComplete || histories < HISTORIES_TO_JUDGE
-                ? List.of()
-                : applied.keySet().stream()
-                        .filter(name -> applied.getOrDefault(name, 0L) < histories / RAREST - 2)
-                        .toList();
+    /**
+     * Returns the invariants of the user that were never applied, and those of Grapevine that were too seldom.
+     *
+     * @param hasAllParts whether the search could use all parts, so that each of Grapevine's had its chance
+     */
+    synchronized List<String> hardlyApplied(boolean hasAllParts) {
+        long needed = hasAllParts && histories >= HISTORIES_TO_JUDGE ? histories / RAREST - 2 : 0;
+        return applied.keySet().stream()
+                .filter(name -> applied.getOrDefault(name, 0L) < (own.contains(name) ? 1 : needed))
+                .toList();
+    }
+
+    synchronized Report report(long firstSeed, double seconds, List<Failure> failures, List<String> hardlyApplied) {
         Map<String, Long> probes = probes();
         probes.entrySet().removeIf(probe -> probe.getValue() > probesBefore.getOrDefault(probe.getKey(), 0L));
         return new Report(

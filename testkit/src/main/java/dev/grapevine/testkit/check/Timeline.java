@@ -20,14 +20,10 @@ final class Timeline {
 
     /** Returns all disturbances, and the events about the violation's subject that are closest to it. */
     static List<Line> of(History history, Checks.Violation violation) {
-        Pattern subject = Pattern.compile("(?<!\\w)" + Pattern.quote(violation.subject()) + "(?![\\d_])");
-        List<Line> events = violation.subject().isEmpty()
-                ? List.of()
-                : history.events().stream()
-                        .map(Timeline::line)
-                        .filter(line -> subject.matcher(line.process() + " " + line.text())
-                                .find())
-                        .toList();
+        List<Line> events = about(history, violation.subject());
+        int type = violation.subject().indexOf('[');
+        if (events.size() == 1 && type > 0)
+            events = about(history, violation.subject().substring(0, type)); // one alone explains nothing
         int before = (int)
                 events.stream().filter(line -> line.at() <= violation.at()).count();
         List<Line> lines = new ArrayList<>(faults(history));
@@ -40,6 +36,15 @@ final class Timeline {
                 "",
                 violation.message().lines().findFirst().orElse("")));
         return sorted(lines);
+    }
+
+    private static List<Line> about(History history, String subject) {
+        if (subject.isEmpty()) return List.of();
+        Pattern word = Pattern.compile("(?<!\\w)" + Pattern.quote(subject) + "(?![\\d_])");
+        return history.events().stream()
+                .map(Timeline::line)
+                .filter(line -> word.matcher(line.process() + " " + line.text()).find())
+                .toList();
     }
 
     /** Returns all disturbances and events. */

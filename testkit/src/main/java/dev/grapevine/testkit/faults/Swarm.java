@@ -68,6 +68,16 @@ public record Swarm(
     private static final Set<String> BOUNDED =
             Set.of("registers", "rings", "rpc", "locks", "jobs", "rate-limits", "services");
 
+    /** @throws IllegalArgumentException if {@code only} has an option that does not go with its other options */
+    public Swarm {
+        Set<Option> wanted = EnumSet.noneOf(Option.class);
+        for (Option option : Option.values()) if (only.contains(Plan.label(option))) wanted.add(option);
+        wanted.removeAll(withoutConflicts(wanted));
+        if (!wanted.isEmpty())
+            throw new IllegalArgumentException(
+                    "the option " + Plan.label(wanted.iterator().next()) + " does not go with the others: remove it");
+    }
+
     /** Returns the names of the options, faults and presets that a history can have. */
     public static Map<String, List<String>> parts() {
         Map<String, List<String>> parts = new LinkedHashMap<>();

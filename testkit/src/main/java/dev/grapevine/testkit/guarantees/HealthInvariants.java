@@ -167,9 +167,7 @@ final class HealthInvariants {
                 .filter(peer -> peer != report.instance())
                 .toList();
         // Whether the ring may have stopped is for every-key-owned to judge.
-        if (WITHOUT_RING.contains(reason.kind())
-                && RingInvariants.leased(history).stream()
-                        .anyMatch(key -> !Tenure.isHeld(key.tenures(), report.at() - History.SETTLING, owner -> true)))
+        if (WITHOUT_RING.contains(reason.kind()) && mayHaveStopped(history, report.at() - History.SETTLING))
             return true;
         // A lone member cannot tell that its fixed seeds, or the members that have crashed, are gone for good.
         if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind()))
@@ -187,6 +185,12 @@ final class HealthInvariants {
                 .map(Instance::name)
                 .toList();
         return !reason.affected().isEmpty() && affected.containsAll(reason.affected());
+    }
+
+    /** The history does not show the owners of a ring that only the user's own workload opens. */
+    private static boolean mayHaveStopped(History history, double at) {
+        List<RingInvariants.Owned> keys = RingInvariants.leased(history);
+        return keys.isEmpty() || keys.stream().anyMatch(key -> !Tenure.isHeld(key.tenures(), at, owner -> true));
     }
 
     /** Looks at processes that have been healthy, at times when there have only been graceful starts and stops. */

@@ -20,7 +20,7 @@ public final class Instance {
         /** Runs an action as code of the process, unless that has ended by then. */
         void after(double seconds, Runnable action);
 
-        /** Blocks the calling code. */
+        /** Blocks the calling code for so many seconds of virtual time. */
         void sleep(double seconds);
     }
 

@@ -23,10 +23,18 @@ public record Invariant(String name, BiConsumer<History, Checks> check) {
             throw new IllegalArgumentException("the name of an invariant must be like sold-once: " + name);
     }
 
-    /** Applies the rule to a finished history. */
+    /**
+     * Applies the rule to a finished history.
+     *
+     * @throws IllegalStateException if the rule throws
+     */
     public Checks judge(History history) {
         Checks checks = new Checks();
-        check.accept(history, checks);
+        try {
+            check.accept(history, checks);
+        } catch (RuntimeException e) {
+            throw new IllegalStateException("the invariant " + name + " has thrown " + e, e);
+        }
         return checks;
     }
 }

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.PNCounter;
+import dev.grapevine.coordination.Coordination;
 import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Workload;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -31,7 +34,11 @@ class CheckerTest {
             for (Event<Sold> sale : history.events(Sold.class))
                 checks.require(seen.add(sale.fact()), sale, () -> "this ticket was sold before");
         });
-        return new Checker().workload("tickets", () -> tickets).invariant(soldOnce).only("tickets").threads(1);
+        return new Checker()
+                .workload("tickets", () -> tickets)
+                .invariant(soldOnce)
+                .only("tickets")
+                .threads(1);
     }
 
     @Test
@@ -40,7 +47,9 @@ class CheckerTest {
 
         assertThat(report.failures()).singleElement().satisfies(failure -> {
             assertThat(failure.invariant()).isEqualTo("sold-once");
-            assertThat(failure.plan().chars().filter(c -> c == '(')).as(failure.plan()).hasSizeLessThanOrEqualTo(1);
+            assertThat(failure.plan().chars().filter(c -> c == '('))
+                    .as(failure.plan())
+                    .hasSizeLessThanOrEqualTo(1);
             assertThat(failure.timeline()).anyMatch(line -> line.text().startsWith("Sold"));
             assertThat(tickets().replay(failure.plan()).failures()).containsExactly(failure);
             assertThatThrownBy(report::assertPassed).hasMessageContainingAll("sold before", failure.plan());
@@ -75,6 +84,40 @@ class CheckerTest {
     }
 
     @Test
+    void aRingOfTheUserThatRightlyStopsIsNoFailure() {
+        Workload opensRing = new Workload() {
+            @Override
+            public void start(Instance instance) {
+                Coordination.open(instance.node(), "bank", instance.pod().ringOptions());
+            }
+
+            @Override
+            public void step(Instance instance) {}
+        };
+
+        new Checker()
+                .workload("bank", () -> opensRing)
+                .replay("seed=3 members=1 bank three-voters")
+                .assertPassed();
+    }
+
+    @Test
+    void aSearchThatHasCheckedNothingDoesNotPass() {
+        Checker checker = new Checker()
+                .only("sets", "crash", "zones")
+                .members(1)
+                .faults(1)
+                .threads(1);
+
+        assertThat(checker.time(Duration.ofNanos(1)).run().histories()).isOne();
+        assertThat(checker.invariant(new Invariant("idle", (history, checks) -> {}))
+                        .run()
+                        .hardlyApplied())
+                .containsExactly("idle");
+        assertThat(new Checker().cancelWhen(() -> true).run().passed()).isFalse();
+    }
+
+    @Test
     void aKnownFaultIsRecognizedByItsSituation() {
         Report report = new Checker().replay("seed=1 members=2 locks arbiter pause(20,20,1)");
 
@@ -91,6 +134,8 @@ class CheckerTest {
                 "seed=1 members=2 tombstones=many | many"
             })
     void aMalformedPlanIsRejectedWithItsWrongPart(String plan, String wrong) {
-        assertThatIllegalArgumentException().isThrownBy(() -> new Checker().replay(plan)).withMessageContaining(wrong);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Checker().replay(plan))
+                .withMessageContaining(wrong);
     }
 }

@@ -34,9 +34,12 @@ class GuaranteesTest {
     @Test
     void eachKnownFaultIsASentenceOfThePageAndNamesInvariants() throws IOException {
         assertThat(rows("## Known faults", "## Other exceptions"))
-                .containsExactlyElementsOf(KnownFault.ALL.stream().map(KnownFault::name).toList());
+                .containsExactlyElementsOf(
+                        KnownFault.ALL.stream().map(KnownFault::name).toList());
         assertThat(Guarantees.INVARIANTS.stream().map(Invariant::name))
-                .containsAll(KnownFault.ALL.stream().flatMap(known -> known.invariants().stream()).toList());
+                .containsAll(KnownFault.ALL.stream()
+                        .flatMap(known -> known.invariants().stream())
+                        .toList());
     }
 
     @Test
