@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster node: SWIM membership and failure detection, pub/sub ({@link #topic}), replicated CRDTs ({@link #state}),
@@ -339,7 +340,7 @@ public interface Grapevine extends AutoCloseable {
      * Returns an incomplete future for combining this node's futures, for example into the first two of three responses.
      * In the testkit it waits in virtual time, where a plain {@link CompletableFuture} would block forever.
      */
-    <T> CompletableFuture<T> newFuture();
+    <T extends @Nullable Object> CompletableFuture<T> newFuture();
 
     /** Returns the {@link System#nanoTime} that the timestamps in this node's events are relative to. */
     long startNanos();

@@ -83,8 +83,8 @@ class CommandConventionsTest {
 
     /** Splits an example into the arguments that a shell would pass. */
     private static String[] arguments(String example) {
-        String rest =
-                example.substring(example.indexOf(PREFIX) + PREFIX.length()).replaceFirst("[|)].*", "");
+        String rest = example.substring(example.indexOf(PREFIX) + PREFIX.length())
+                .replaceFirst("((?:'[^']*'|[^|)])*).*", "$1");
         return WORD.matcher(rest).results().map(MatchResult::group).toArray(String[]::new);
     }
 }

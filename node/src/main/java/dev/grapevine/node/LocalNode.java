@@ -521,7 +521,7 @@ final class LocalNode implements Grapevine {
     }
 
     @Override
-    public <T> CompletableFuture<T> newFuture() {
+    public <T extends @Nullable Object> CompletableFuture<T> newFuture() {
         return driver.promise();
     }
 

@@ -26,7 +26,7 @@ class CheckCommandTest {
     @Test
     void aSearchThatPassesSaysWhatItHasCovered() {
         assertThat(check(0, "--only", "sets,crash", "--nodes", "2", "--faults", "1", "--seeds", "2"))
-                .contains("2 histories from seed 1", "members-converge", "never reached");
+                .contains("2 histories from seed 1", "The least applied", "It has not reached");
     }
 
     @Test

@@ -117,7 +117,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
         if (cached != null) return cached;
         long stamp = stamp();
         Load load = new Load(key, clock.lastEviction(idOf(key)));
-        Loading<V> own = new Loading<>(Thread.currentThread(), node.newFuture());
+        Loading<V> own = new Loading<>(Thread.currentThread(), node.<@Nullable V>newFuture());
         Loading<V> running = loads.putIfAbsent(load, own);
         if (running != null) return await(running);
         try {

@@ -53,14 +53,19 @@ final class RemoteService {
                 return slowly(isWrite ? trouble.writeSeconds : trouble.readSeconds, operation);
             }
             case REFUSES -> {}
-            case LOSES_REPLIES -> cluster.after(0, operation::get);
+            case LOSES_REPLIES -> applyUnseen(0, operation);
             case HANGS -> cluster.sleep(HANG_SECONDS);
             case APPLIES_LATE -> {
-                cluster.after(random.nextDouble(HANG_SECONDS), operation::get);
+                applyUnseen(random.nextDouble(HANG_SECONDS), operation);
                 cluster.sleep(HANG_SECONDS);
             }
         }
         throw new IOException("the connection has failed");
+    }
+
+    @SuppressWarnings("ReturnValueIgnored") // the reply is lost
+    private void applyUnseen(double delay, Supplier<?> operation) {
+        cluster.after(delay, operation::get);
     }
 
     private <T> T slowly(double seconds, Supplier<T> operation) {
