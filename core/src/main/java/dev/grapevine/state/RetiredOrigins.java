@@ -20,9 +20,6 @@ import java.util.Map;
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record RetiredOrigins(Position position, long[] rows) {
-    /** How far the horizon stays behind at most. */
-    private static final int WINDOW = Limit.RETIRED_ORIGINS.defaultValue();
-
     static final RetiredOrigins NONE = new RetiredOrigins(Position.START, new long[0]);
 
     private static final int COLUMNS = 3;
@@ -37,6 +34,9 @@ record RetiredOrigins(Position position, long[] rows) {
      * @param horizonMillis no origin up to the horizon started later than this
      */
     record Position(long count, int size, long horizon, long horizonMillis) {
+        /** How far the horizon stays behind at most. */
+        private static final int WINDOW = Limit.RETIRED_ORIGINS.defaultValue();
+
         static final Position START = new Position(0, 0, -WINDOW, 0);
 
         /** Returns whether the replica has skipped retirements after the horizon, and has yet to fetch them. */

@@ -35,7 +35,7 @@ final class CrdtInvariants {
             new Invariant("siblings-kept", CrdtInvariants::siblingsKept),
             new Invariant("listener-gets-latest", CrdtInvariants::listenerGetsLatest),
             new Invariant("services-follow-members", CrdtInvariants::servicesFollowMembers),
-            Guarantees.timed("tombstones-are-collected", CrdtInvariants::tombstonesAreCollected));
+            Timed.invariant("tombstones-are-collected", CrdtInvariants::tombstonesAreCollected));
 
     private CrdtInvariants() {}
 

@@ -1,19 +1,14 @@
 package dev.grapevine.testkit.guarantees;
 
-import dev.grapevine.RingOptions;
 import dev.grapevine.testkit.faults.Plan;
-import dev.grapevine.testkit.history.Checks;
-import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Setup;
-import dev.grapevine.testkit.history.Setup.Option;
 import dev.grapevine.testkit.history.Workload;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -84,20 +79,5 @@ public final class Guarantees {
     /** Creates the load that never stops, and that no invariant looks at. */
     public static Workload endlessLoad() {
         return new EndlessLoad();
-    }
-
-    /** Returns an invariant about times, which are promised only for the default settings and limits. */
-    static Invariant timed(String name, BiConsumer<History, Checks> check) {
-        return new Invariant(name, (history, checks) -> {
-            Setup setup = history.setup();
-            boolean hasDefaults = !setup.has(Option.CUSTOM_TIMES)
-                    && !setup.has(Option.REAL_PROCESSES)
-                    && !setup.has(Option.REORDERING)
-                    && setup.limits().isEmpty()
-                    && history.instances().stream()
-                            .allMatch(instance ->
-                                    instance.pod().ringOptions().leaseTime().equals(RingOptions.DEFAULT.leaseTime()));
-            if (hasDefaults) check.accept(history, checks);
-        });
     }
 }

@@ -25,12 +25,12 @@ final class HandoffInvariants {
     private static final double SIDE_FORMS = 2;
 
     static final List<Invariant> ALL = List.of(
-            Guarantees.timed("crash-failover", HandoffInvariants::crashFailover),
-            Guarantees.timed("leave-handoff", HandoffInvariants::leaveHandoff),
-            Guarantees.timed("join-handoff", HandoffInvariants::joinHandoff),
+            Timed.invariant("crash-failover", HandoffInvariants::crashFailover),
+            Timed.invariant("leave-handoff", HandoffInvariants::leaveHandoff),
+            Timed.invariant("join-handoff", HandoffInvariants::joinHandoff),
             new Invariant("revoked-before-assigned", HandoffInvariants::revokedBeforeAssigned),
-            Guarantees.timed("majority-side-owns", HandoffInvariants::majoritySideOwns),
-            Guarantees.timed("available-without-quorum", HandoffInvariants::availableWithoutQuorum),
+            Timed.invariant("majority-side-owns", HandoffInvariants::majoritySideOwns),
+            Timed.invariant("available-without-quorum", HandoffInvariants::availableWithoutQuorum),
             new Invariant("successor-is-replica", HandoffInvariants::successorIsReplica));
 
     private HandoffInvariants() {}

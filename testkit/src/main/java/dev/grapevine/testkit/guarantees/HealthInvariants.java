@@ -50,11 +50,11 @@ final class HealthInvariants {
             Kind.OPERATION_FAILING);
 
     static final List<Invariant> ALL = List.of(
-            Guarantees.timed("failures-are-reported", HealthInvariants::failuresAreReported),
+            Timed.invariant("failures-are-reported", HealthInvariants::failuresAreReported),
             new Invariant("health-is-true", HealthInvariants::healthIsTrue),
-            Guarantees.timed("no-false-alarm", HealthInvariants::noFalseAlarm),
-            Guarantees.timed("detours-are-visible", HealthInvariants::detoursAreVisible),
-            Guarantees.timed("isolation-is-visible", HealthInvariants::isolationIsVisible));
+            Timed.invariant("no-false-alarm", HealthInvariants::noFalseAlarm),
+            Timed.invariant("detours-are-visible", HealthInvariants::detoursAreVisible),
+            Timed.invariant("isolation-is-visible", HealthInvariants::isolationIsVisible));
 
     private record Series(Instance caller, Object target) {}
 

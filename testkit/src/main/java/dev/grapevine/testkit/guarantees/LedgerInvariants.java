@@ -34,7 +34,7 @@ final class LedgerInvariants {
             new Invariant("flushed-writes-survive", LedgerInvariants::flushedWritesSurvive),
             new Invariant("replication-is-true", LedgerInvariants::replicationIsTrue),
             new Invariant("failed-members-block-nobody", LedgerInvariants::failedMembersBlockNobody),
-            Guarantees.timed("writes-do-not-wait", LedgerInvariants::writesDoNotWait));
+            Timed.invariant("writes-do-not-wait", LedgerInvariants::writesDoNotWait));
 
     private LedgerInvariants() {}
 

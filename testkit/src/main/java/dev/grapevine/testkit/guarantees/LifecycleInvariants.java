@@ -41,11 +41,11 @@ final class LifecycleInvariants {
             new Invariant("no-false-failure", LifecycleInvariants::noFalseFailure),
             new Invariant("stable-generation", LifecycleInvariants::stableGeneration),
             new Invariant("cold-start-is-ready", LifecycleInvariants::coldStartIsReady),
-            Guarantees.timed("newcomers-become-ready", LifecycleInvariants::newcomersBecomeReady),
+            Timed.invariant("newcomers-become-ready", LifecycleInvariants::newcomersBecomeReady),
             new Invariant("waits-end", LifecycleInvariants::waitsEnd),
             new Invariant("timeouts-name-the-missing", LifecycleInvariants::timeoutsNameTheMissing),
             new Invariant("close-drains", LifecycleInvariants::closeDrains),
-            Guarantees.timed("healthy-close-leaves-nothing", LifecycleInvariants::healthyCloseLeavesNothing),
+            Timed.invariant("healthy-close-leaves-nothing", LifecycleInvariants::healthyCloseLeavesNothing),
             new Invariant("no-accidental-merge", LifecycleInvariants::noAccidentalMerge),
             new Invariant("no-growth", LifecycleInvariants::noGrowth));
 

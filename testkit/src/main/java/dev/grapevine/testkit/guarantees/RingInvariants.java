@@ -42,8 +42,8 @@ final class RingInvariants {
             new Invariant("every-key-owned", RingInvariants::everyKeyOwned),
             new Invariant("stopped-ring-restarts", RingInvariants::stoppedRingRestarts),
             new Invariant("arbiter-restores-owners", RingInvariants::arbiterRestoresOwners),
-            Guarantees.timed("arbiter-picks-a-side", RingInvariants::arbiterPicksASide),
-            Guarantees.timed("arbiter-outage-costs-nothing", RingInvariants::arbiterOutageCostsNothing),
+            Timed.invariant("arbiter-picks-a-side", RingInvariants::arbiterPicksASide),
+            Timed.invariant("arbiter-outage-costs-nothing", RingInvariants::arbiterOutageCostsNothing),
             new Invariant("unjoined-owns-nothing", RingInvariants::unjoinedOwnsNothing),
             new Invariant("only-participants", RingInvariants::onlyParticipants));
 

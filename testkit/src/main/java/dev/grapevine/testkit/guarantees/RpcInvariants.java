@@ -37,8 +37,8 @@ final class RpcInvariants {
             new Invariant("response-is-true", RpcInvariants::responseIsTrue),
             new Invariant("not-handled-is-true", RpcInvariants::notHandledIsTrue),
             new Invariant("requests-reach-participants", RpcInvariants::requestsReachParticipants),
-            Guarantees.timed("chains-complete", (history, checks) -> areAnswered(history, checks, true)),
-            Guarantees.timed("callers-are-isolated", (history, checks) -> areAnswered(history, checks, false)),
+            Timed.invariant("chains-complete", (history, checks) -> areAnswered(history, checks, true)),
+            Timed.invariant("callers-are-isolated", (history, checks) -> areAnswered(history, checks, false)),
             new Invariant("queries-reach-all", RpcInvariants::queriesReachAll));
 
     private RpcInvariants() {}

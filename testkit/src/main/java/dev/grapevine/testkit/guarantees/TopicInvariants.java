@@ -37,7 +37,7 @@ final class TopicInvariants {
             new Invariant("no-silent-gaps", TopicInvariants::noSilentGaps),
             new Invariant("retained-reaches-newcomers", TopicInvariants::retainedReachesNewcomers),
             new Invariant("receipts-are-true", TopicInvariants::receiptsAreTrue),
-            Guarantees.timed("slow-listener-delays-nobody", TopicInvariants::slowListenerDelaysNobody),
+            Timed.invariant("slow-listener-delays-nobody", TopicInvariants::slowListenerDelaysNobody),
             new Invariant("rumors-reach-all", TopicInvariants::rumorsReachAll));
 
     private record Arrival(Instance instance, String message, boolean isSlow) {}
