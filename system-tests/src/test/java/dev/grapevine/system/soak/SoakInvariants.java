@@ -50,7 +50,7 @@ final class SoakInvariants {
      *
      * @param violations those that no known fault explains
      */
-    record Verdict(List<String> violations, Set<String> applied, Set<String> excuses, Set<String> knownFaults) {
+    record Evaluation(List<String> violations, Set<String> applied, Set<String> excuses, Set<String> knownFaults) {
         List<String> unchecked() {
             return REQUIRED.stream()
                     .filter(name -> !applied.contains(name))
@@ -61,22 +61,22 @@ final class SoakInvariants {
 
     private SoakInvariants() {}
 
-    static Verdict judge(History history) {
-        Verdict verdict = new Verdict(new ArrayList<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+    static Evaluation judge(History history) {
+        Evaluation evaluation = new Evaluation(new ArrayList<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
         for (Invariant invariant : ALL) {
             String name = invariant.name();
             Checks checks = invariant.judge(history);
-            if (checks.hasApplied()) verdict.applied.add(name);
-            verdict.excuses.addAll(checks.excuses());
+            if (checks.hasApplied()) evaluation.applied.add(name);
+            evaluation.excuses.addAll(checks.excuses());
             if (WITHOUT_EXCUSES.contains(name) && !checks.excuses().isEmpty())
-                verdict.violations.add(name + " needs the excuses " + checks.excuses());
+                evaluation.violations.add(name + " needs the excuses " + checks.excuses());
             for (Checks.Violation violation : checks.violations()) {
                 Optional<KnownFault> known = KnownFault.find(name, history, violation);
-                if (known.isPresent()) verdict.knownFaults.add(known.get().name());
-                else verdict.violations.add("%s at %.1f s: %s".formatted(name, violation.at(), violation.message()));
+                if (known.isPresent()) evaluation.knownFaults.add(known.get().name());
+                else evaluation.violations.add("%s at %.1f s: %s".formatted(name, violation.at(), violation.message()));
             }
         }
-        return verdict;
+        return evaluation;
     }
 
     /** Returns whether everything has had the time to work again, and nothing disturbed it for this whole period. */

@@ -89,12 +89,13 @@ public final class SoakRun {
                 history.healthyPeriods().stream().mapToDouble(Period::seconds).sum();
         log.print("%d events; %.0f of %.0f s were healthy"
                 .formatted(history.events().size(), healthy, history.now()));
-        SoakInvariants.Verdict verdict = SoakInvariants.judge(history);
-        log.print("invariants that applied: " + verdict.applied());
-        log.print("excuses: " + verdict.excuses() + "; known faults: " + verdict.knownFaults());
-        verdict.violations().forEach(log::violation);
-        if (!verdict.unchecked().isEmpty())
-            log.violation(verdict.unchecked() + " had nothing to check: the run was too short, or the host too busy");
+        SoakInvariants.Evaluation evaluation = SoakInvariants.judge(history);
+        log.print("invariants that applied: " + evaluation.applied());
+        log.print("excuses: " + evaluation.excuses() + "; known faults: " + evaluation.knownFaults());
+        evaluation.violations().forEach(log::violation);
+        if (!evaluation.unchecked().isEmpty())
+            log.violation(
+                    evaluation.unchecked() + " had nothing to check: the run was too short, or the host too busy");
     }
 
     /** In a steady state, all processes run and every agent serves every member's service, by HTTP and by DNS. */

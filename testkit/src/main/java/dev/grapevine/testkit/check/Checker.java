@@ -284,33 +284,33 @@ public final class Checker {
                 .toList();
         Swarm swarm = new Swarm(Guarantees.workloads(), own, only, without, members, faults);
         Runner runner = new Runner(workloads, invariants, customizer);
-        Tally tally = new Tally(invariants, wanted);
+        Totals totals = new Totals(invariants, wanted);
         Duration limit = time;
         long end =
                 histories > 0 ? firstSeed + histories : limit == null ? firstSeed + DEFAULT_HISTORIES : Long.MAX_VALUE;
         AtomicBoolean hasThrown = new AtomicBoolean();
         BooleanSupplier isOver = () -> isCancelled.getAsBoolean()
                 || hasThrown.get()
-                || limit != null && tally.histories() > 0 && tally.seconds() >= limit.toMillis() / 1e3;
+                || limit != null && totals.histories() > 0 && totals.seconds() >= limit.toMillis() / 1e3;
         AtomicLong next = new AtomicLong(firstSeed);
         Runnable search = () -> {
             for (long seed;
-                    (keepsGoing || tally.found().isEmpty())
+                    (keepsGoing || totals.found().isEmpty())
                             && !isOver.getAsBoolean()
                             && (seed = next.getAndIncrement()) < end; ) {
-                runner.run(swarm.draw(seed), isOver).ifPresent(tally::add);
-                listener.onHistory(tally.histories());
+                runner.run(swarm.draw(seed), isOver).ifPresent(totals::add);
+                listener.onHistory(totals.histories());
             }
         };
         inParallel(Collections.nCopies(threads, search), hasThrown);
-        double seconds = tally.seconds();
-        List<Tally.Found> found = tally.found();
+        double seconds = totals.seconds();
+        List<Totals.Found> found = totals.found();
         List<Failure> failures = new ArrayList<>();
-        for (Tally.Found first : keepsGoing || found.isEmpty() ? found : found.subList(0, 1))
+        for (Totals.Found first : keepsGoing || found.isEmpty() ? found : found.subList(0, 1))
             failures.add(shrink(runner, first));
         boolean hasAllParts = only.isEmpty() && workloads.keySet().containsAll(without) && members == 0;
-        return tally.report(
-                firstSeed, seconds, failures, failures.isEmpty() ? tally.hardlyApplied(hasAllParts) : List.of());
+        return totals.report(
+                firstSeed, seconds, failures, failures.isEmpty() ? totals.hardlyApplied(hasAllParts) : List.of());
     }
 
     private static void inParallel(List<Runnable> tasks, AtomicBoolean hasThrown) {
@@ -326,10 +326,11 @@ public final class Checker {
         }
     }
 
-    private Failure shrink(Runner runner, Tally.Found found) {
-        if (!shrinks) return found.verdict().toFailure(found.finding());
-        listener.onShrinking(found.finding().invariant(), found.verdict().plan().toString());
-        return new PlanShrinker(plan -> runner.run(plan, isCancelled), found.verdict(), found.finding()).shrink();
+    private Failure shrink(Runner runner, Totals.Found found) {
+        if (!shrinks) return found.evaluation().toFailure(found.finding());
+        listener.onShrinking(
+                found.finding().invariant(), found.evaluation().plan().toString());
+        return new PlanShrinker(plan -> runner.run(plan, isCancelled), found.evaluation(), found.finding()).shrink();
     }
 
     /**
@@ -351,13 +352,13 @@ public final class Checker {
         Set<String> names = new TreeSet<>(Guarantees.workloads());
         names.addAll(workloads.keySet());
         Plan plan = Plan.parse(text, names);
-        Tally tally = new Tally(invariants, "");
+        Totals totals = new Totals(invariants, "");
         List<Failure> failures = new ArrayList<>();
-        new Runner(workloads, invariants, customizer).run(plan, isCancelled).ifPresent(verdict -> {
-            tally.add(verdict);
-            verdict.findings().forEach(finding -> failures.add(verdict.toFailure(finding)));
-            lines.ifPresent(consumer -> Timeline.of(verdict.history()).forEach(consumer));
+        new Runner(workloads, invariants, customizer).run(plan, isCancelled).ifPresent(evaluation -> {
+            totals.add(evaluation);
+            evaluation.findings().forEach(finding -> failures.add(evaluation.toFailure(finding)));
+            lines.ifPresent(consumer -> Timeline.of(evaluation.history()).forEach(consumer));
         });
-        return tally.report(plan.setup().seed(), tally.seconds(), failures, List.of());
+        return totals.report(plan.setup().seed(), totals.seconds(), failures, List.of());
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.testkit.check;
 
 import dev.grapevine.core.Limit;
-import dev.grapevine.testkit.check.Verdict.Finding;
+import dev.grapevine.testkit.check.Evaluation.Finding;
 import dev.grapevine.testkit.faults.FaultKind;
 import dev.grapevine.testkit.faults.Plan;
 import dev.grapevine.testkit.faults.Step;
@@ -25,13 +25,13 @@ final class PlanShrinker {
     /** So that a failure which takes a second to repeat is shrunk in a few minutes. */
     private static final int MAX_ATTEMPTS = 200;
 
-    private final Function<Plan, Optional<Verdict>> runner;
+    private final Function<Plan, Optional<Evaluation>> runner;
     private final Finding target;
-    private Verdict smallest;
+    private Evaluation smallest;
     private int attempts;
 
     /** @param runner returns nothing once the search is cancelled */
-    PlanShrinker(Function<Plan, Optional<Verdict>> runner, Verdict failed, Finding target) {
+    PlanShrinker(Function<Plan, Optional<Evaluation>> runner, Evaluation failed, Finding target) {
         this.runner = runner;
         this.smallest = failed;
         this.target = target;
@@ -119,9 +119,9 @@ final class PlanShrinker {
 
     private boolean attempt(Plan candidate) {
         if (candidate.equals(plan()) || attempts++ >= MAX_ATTEMPTS) return false;
-        Optional<Verdict> failed =
-                runner.apply(candidate).filter(verdict -> verdict.find(target).isPresent());
-        failed.ifPresent(verdict -> smallest = verdict);
+        Optional<Evaluation> failed = runner.apply(candidate)
+                .filter(evaluation -> evaluation.find(target).isPresent());
+        failed.ifPresent(evaluation -> smallest = evaluation);
         return failed.isPresent();
     }
 }

@@ -44,16 +44,16 @@ final class Runner {
      *
      * @return empty if it was cancelled
      */
-    Optional<Verdict> run(Plan plan, BooleanSupplier isCancelled) {
+    Optional<Evaluation> run(Plan plan, BooleanSupplier isCancelled) {
         if (isCancelled.getAsBoolean()) return Optional.empty();
         CompletableFuture<Run> started = new CompletableFuture<>();
-        CompletableFuture<Verdict> verdict = CompletableFuture.supplyAsync(
+        CompletableFuture<Evaluation> evaluation = CompletableFuture.supplyAsync(
                 () -> perform(plan, started),
                 task -> Thread.ofPlatform().name("history").daemon().start(task));
         double progress = -1;
         for (long progressNanos = 0; ; ) {
             try {
-                return Optional.of(verdict.get(POLL_MILLIS, TimeUnit.MILLISECONDS));
+                return Optional.of(evaluation.get(POLL_MILLIS, TimeUnit.MILLISECONDS));
             } catch (java.util.concurrent.TimeoutException stillRunning) {
                 Run run = started.getNow(null);
                 if (run == null) continue;
@@ -63,7 +63,7 @@ final class Runner {
                     progressNanos = System.nanoTime();
                 } else if (System.nanoTime() - progressNanos > HANG_NANOS) {
                     History nothing = new HistoryWriter(plan.setup(), () -> 0).finish();
-                    return Optional.of(Verdict.ofCrash(
+                    return Optional.of(Evaluation.ofCrash(
                             plan,
                             nothing,
                             progress,
@@ -79,12 +79,12 @@ final class Runner {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // it cannot fail
-    private static Optional<Verdict> cancel(CompletableFuture<Run> started) {
+    private static Optional<Evaluation> cancel(CompletableFuture<Run> started) {
         started.thenAccept(Run::cancel);
         return Optional.empty();
     }
 
-    private Verdict perform(Plan plan, CompletableFuture<Run> started) {
+    private Evaluation perform(Plan plan, CompletableFuture<Run> started) {
         List<Workload> workloads = new ArrayList<>(Guarantees.create(plan.setup()));
         ownWorkloads.forEach((name, factory) -> {
             if (plan.setup().workloads().contains(name)) workloads.add(factory.get());
@@ -94,8 +94,8 @@ final class Runner {
         try {
             run.perform();
         } catch (RuntimeException | AssertionError e) {
-            return Verdict.of(plan, run.history(), e);
+            return Evaluation.of(plan, run.history(), e);
         }
-        return Verdict.of(plan, run.history(), invariants);
+        return Evaluation.of(plan, run.history(), invariants);
     }
 }

@@ -2,7 +2,7 @@ package dev.grapevine.testkit.check;
 
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
-import dev.grapevine.testkit.check.Verdict.Finding;
+import dev.grapevine.testkit.check.Evaluation.Finding;
 import dev.grapevine.testkit.faults.Plan;
 import dev.grapevine.testkit.guarantees.Guarantees;
 import dev.grapevine.testkit.guarantees.KnownFault;
@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Adds up the verdicts of one search. Thread-safe. */
-final class Tally {
+/** Adds up the evaluations of one search. Thread-safe. */
+final class Totals {
     /** An invariant must apply to one in so many histories. */
     private static final int RAREST = 1_000;
 
@@ -23,7 +23,7 @@ final class Tally {
     private static final int HISTORIES_TO_JUDGE = 3 * RAREST;
 
     /** A violation that fails the search, and its history. */
-    record Found(Verdict verdict, Finding finding) {}
+    record Found(Evaluation evaluation, Finding finding) {}
 
     private final long startNanos = System.nanoTime();
     private final Map<String, Long> probesBefore = probes();
@@ -37,7 +37,7 @@ final class Tally {
     private double simulatedSeconds;
 
     /** @param wanted the name of a known fault that counts as a failure; empty for none */
-    Tally(List<Invariant> invariants, String wanted) {
+    Totals(List<Invariant> invariants, String wanted) {
         this.wanted = wanted;
         own = invariants.stream()
                 .filter(invariant -> !Guarantees.INVARIANTS.contains(invariant))
@@ -58,12 +58,12 @@ final class Tally {
     }
 
     /** Of several failures of one invariant it keeps that of the lowest seed, so that the number of threads does not matter. */
-    synchronized void add(Verdict verdict) {
+    synchronized void add(Evaluation evaluation) {
         histories++;
-        simulatedSeconds += verdict.history().now();
-        verdict.applied().forEach(invariant -> applied.merge(invariant, 1L, Long::sum));
-        verdict.excuses().forEach(excuse -> excuses.merge(excuse, 1L, Long::sum));
-        verdict.findings().stream()
+        simulatedSeconds += evaluation.history().now();
+        evaluation.applied().forEach(invariant -> applied.merge(invariant, 1L, Long::sum));
+        evaluation.excuses().forEach(excuse -> excuses.merge(excuse, 1L, Long::sum));
+        evaluation.findings().stream()
                 .map(Finding::knownFault)
                 .distinct()
                 .forEach(name -> known.computeIfPresent(
@@ -72,22 +72,22 @@ final class Tally {
                                 name,
                                 before.histories() + 1,
                                 before.histories() == 0 ? seconds() : before.firstAfter())));
-        for (Finding finding : verdict.findings())
+        for (Finding finding : evaluation.findings())
             if (finding.knownFault().equals(wanted))
                 found.merge(
                         finding.invariant(),
-                        new Found(verdict, finding),
+                        new Found(evaluation, finding),
                         (one, other) -> seed(one) <= seed(other) ? one : other);
     }
 
     private static long seed(Found found) {
-        return found.verdict.plan().setup().seed();
+        return found.evaluation.plan().setup().seed();
     }
 
     /** Returns the failures in the order of their seeds. */
     synchronized List<Found> found() {
         return found.values().stream()
-                .sorted(Comparator.comparingLong(Tally::seed))
+                .sorted(Comparator.comparingLong(Totals::seed))
                 .toList();
     }
 

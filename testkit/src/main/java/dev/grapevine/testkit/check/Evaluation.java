@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * @param applied the invariants that had something to check
  * @param findings the first violation for each pair of an invariant and a known fault, or none
  */
-record Verdict(Plan plan, History history, List<String> applied, Set<String> excuses, List<Finding> findings) {
+record Evaluation(Plan plan, History history, List<String> applied, Set<String> excuses, List<Finding> findings) {
     /** @param knownFault empty if the violation is a new one */
     record Finding(String invariant, String knownFault, Checks.Violation violation) {
         boolean isLike(Finding other) {
@@ -28,26 +28,26 @@ record Verdict(Plan plan, History history, List<String> applied, Set<String> exc
         }
     }
 
-    static Verdict of(Plan plan, History history, List<Invariant> invariants) {
-        Verdict verdict = new Verdict(
+    static Evaluation of(Plan plan, History history, List<Invariant> invariants) {
+        Evaluation evaluation = new Evaluation(
                 plan, history, new ArrayList<>(List.of(Guarantees.NO_EXCEPTION)), new TreeSet<>(), new ArrayList<>());
         for (Invariant invariant : invariants) {
             Checks checks = invariant.judge(history);
-            if (checks.hasApplied()) verdict.applied.add(invariant.name());
-            verdict.excuses.addAll(checks.excuses());
+            if (checks.hasApplied()) evaluation.applied.add(invariant.name());
+            evaluation.excuses.addAll(checks.excuses());
             for (Checks.Violation violation : checks.violations()) {
                 String known = KnownFault.find(invariant.name(), history, violation)
                         .map(KnownFault::name)
                         .orElse("");
                 Finding finding = new Finding(invariant.name(), known, violation);
-                if (verdict.find(finding).isEmpty()) verdict.findings.add(finding);
+                if (evaluation.find(finding).isEmpty()) evaluation.findings.add(finding);
             }
         }
-        return verdict;
+        return evaluation;
     }
 
-    /** Returns the verdict on a history that an exception has cut short. */
-    static Verdict of(Plan plan, History history, Throwable thrown) {
+    /** Returns the evaluation on a history that an exception has cut short. */
+    static Evaluation of(Plan plan, History history, Throwable thrown) {
         Throwable cause = thrown;
         while (cause.getCause() != null) cause = cause.getCause();
         String trace = Arrays.stream(cause.getStackTrace())
@@ -57,9 +57,9 @@ record Verdict(Plan plan, History history, List<String> applied, Set<String> exc
         return ofCrash(plan, history, history.now(), cause + trace);
     }
 
-    static Verdict ofCrash(Plan plan, History history, double at, String message) {
+    static Evaluation ofCrash(Plan plan, History history, double at, String message) {
         Finding finding = new Finding(Guarantees.NO_EXCEPTION, "", new Checks.Violation(at, "", message));
-        return new Verdict(plan, history, List.of(Guarantees.NO_EXCEPTION), Set.of(), List.of(finding));
+        return new Evaluation(plan, history, List.of(Guarantees.NO_EXCEPTION), Set.of(), List.of(finding));
     }
 
     Optional<Finding> find(Finding like) {
