@@ -414,19 +414,29 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 : "most members failed before they responded; if they are gone for good, remove them with grapevine force-leave";
     }
 
+    /** Returns whether the next response of a live member may clear a {@linkplain #signOfOlderCluster sign}. */
+    private boolean mayKnowMore(Member member, Target target) {
+        return target.knowsInSyncMember
+                || possiblyInSync.containsKey(member.address())
+                || inSyncMembers.contains(new Identity(member.name(), member.generation()));
+    }
+
     private TimedOut describe(Wait wait, ProtocolContext context) {
         if (!wait.hasInSyncTarget() && !context.coldStartWaitReason().isEmpty())
             return new TimedOut("a cluster is running already, but " + context.coldStartWaitReason(), List.of());
         if (context.isJoining()) return new TimedOut("no seed has responded yet", List.of());
         List<String> withData = new ArrayList<>();
         List<String> silent = new ArrayList<>();
+        List<String> outdated = new ArrayList<>();
         for (Member member : context.freshSnapshot().members()) {
             if (member.name().equals(context.self().name())) continue;
             Target target = member.isLive() ? wait.targets.get(member.address()) : null;
             if (target == null && (member.isLive() || !wait.hasInSyncTarget())) silent.add(member.name());
             else if (target != null && !target.missing.isEmpty()) withData.add(member.name());
+            else if (target != null && mayKnowMore(member, target)) outdated.add(member.name());
         }
         if (!withData.isEmpty()) return new TimedOut("some data has not arrived yet", withData);
+        if (silent.isEmpty()) silent = outdated;
         String sign = isInSync || wait.hasInSyncTarget() ? null : signOfOlderCluster(wait, context);
         return new TimedOut(sign == null ? "too few members have responded" : sign, silent);
     }

@@ -324,7 +324,7 @@ final class LocalMember {
         if (conflicting != null || !other.name().equals(self.name()) || self.hasAddress(other.address())) return;
         long localAge = ageMillis();
         // If neither node has peers, the one that received the join keeps the name.
-        boolean isJoiner = context.table.live() == 1 && !other.address().equals(reportedConflict);
+        boolean isJoiner = context.table.live() == 1 && !isReported(other);
         if (isJoiner
                 || ageMillis > localAge
                 || ageMillis == localAge && other.address().compareTo(self.address()) > 0) {
@@ -337,8 +337,13 @@ final class LocalMember {
         report(other, from);
     }
 
+    /** A dual-stack process may have swapped its two addresses since. */
+    private boolean isReported(Member other) {
+        return reportedConflict != null && other.hasAddress(reportedConflict);
+    }
+
     private void report(Member loser, ReturnAddress from) {
-        if (loser.address().equals(reportedConflict)) return;
+        if (isReported(loser)) return;
         reportedConflict = loser.address();
         context.publish(new MembershipEvent.NameConflict(context.self.member, loser, false, from.address()));
     }
@@ -355,6 +360,7 @@ final class LocalMember {
         for (Member member : context.liveMembersExcept(self.name()))
             if (peers.size() < MAX_KNOWN_PEERS) peers.addAll(KnownPeer.of(member));
         memberUpdates.dropAll("name conflict with " + winner.address());
-        seeds.addKnownPeers(peers);
+        // Members that still list this process admit it at once, and the winner then challenges it again.
+        seeds.addKnownPeers(peers, context.settings.seedRetryNanos());
     }
 }

@@ -159,7 +159,7 @@ public final class Membership {
                 announcer.onStreamFailed(sequence);
             }
             case Input.CommandReceived(MemberCommand command) -> onCommand(command);
-            case Input.KnownPeers(List<KnownPeer> peers) -> seeds.addKnownPeers(peers);
+            case Input.KnownPeers(List<KnownPeer> peers) -> seeds.addKnownPeers(peers, 0);
             case Input.Resolved(String host, int port, List<Address> addresses) ->
                 seeds.onResolved(host, port, addresses);
             case Input.NewGeneration() -> self.supersede(context.self.member.generation());

@@ -169,7 +169,7 @@ final class SeedList {
     void join(List<String> names) {
         List<SeedName> parsed = parse(names);
         long before = configuredCount();
-        for (SeedName name : parsed) add(new Seed(true, name));
+        for (SeedName name : parsed) add(new Seed(true, name), 0);
         if (expectsSeeds || configuredCount() > before) awaitUntilNanos = context.nowNanos + coldStartTimeoutNanos;
         expectsSeeds = false;
     }
@@ -210,13 +210,13 @@ final class SeedList {
     }
 
     /** Adds members that this node knew earlier. They are tried until it is in a cluster. */
-    void addKnownPeers(List<KnownPeer> peers) {
+    void addKnownPeers(List<KnownPeer> peers, long delayNanos) {
         knownPeers.addAll(peers);
         for (KnownPeer peer : peers) {
             Address address = peer.address();
             Seed seed = new Seed(false, new SeedName(address.host(), address.port(), List.of(address)));
             if (!peer.name().isEmpty()) seed.receiver = MemberHashes.nameTag(peer.name());
-            add(seed);
+            add(seed, delayNanos);
         }
     }
 
@@ -226,13 +226,13 @@ final class SeedList {
             if (!seed.configured && seed.receiver == MemberHashes.nameTag(name)) seed.addresses = List.of();
     }
 
-    private void add(Seed added) {
+    private void add(Seed added, long delayNanos) {
         int index = 0;
         while (index < seeds.size() && !seeds.get(index).hasHostAndPortOf(added.name)) index++;
         if (index == seeds.size()) seeds.add(added);
         else if (!seeds.get(index).configured) seeds.set(index, added);
         else if (context.timers.isSet(new Timer.SeedDue(index))) return;
-        context.timers.set(new Timer.SeedDue(index), context.nowNanos);
+        context.timers.set(new Timer.SeedDue(index), context.nowNanos + delayNanos);
     }
 
     void onRetryDue(int index) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolNet;
 import dev.grapevine.protocol.SequenceRange;
+import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.stack.SyncMessage.ProtocolRange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,20 @@ class InitialSyncTest {
         net.run(3 * SECOND);
 
         assertThat(reply.isDone()).as("it has assumed a cold start").isFalse();
+    }
+
+    @Test
+    void aTimeoutNamesALiveMemberWhoseResponseIsOutdated() {
+        net.add(2);
+        net.run(SECOND);
+        net.network().packetFilter((from, to) -> false);
+        ProtocolNet.Reply reply = net.submit(1, new SyncCommand.Await(SECOND));
+        var knowsOfOne = new SyncMessage.Response(false, List.of(), true, List.of(), 0);
+        net.inject(1, new Protocol.Input.Received<>(net.address(0), knowsOfOne));
+
+        net.run(2 * SECOND);
+
+        assertThat(reply.result()).isEqualTo(new TimedOut("no member that is in sync can be reached", List.of("n0")));
     }
 
     @Test

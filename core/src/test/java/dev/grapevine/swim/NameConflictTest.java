@@ -6,6 +6,7 @@ import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,30 @@ class NameConflictTest {
         for (var answer : older.sentTo(address(20), Message.NameConflict.class)) deliver(answer, younger);
         assertThat(older.membership.conflictingMember()).isNull();
         assertThat(younger.membership.conflictingMember()).isEqualTo(older.membership.self());
+    }
+
+    /** A member that still lists the loser admits it at once, and the winner challenges it again. */
+    @Test
+    void theLoserWaitsBeforeItJoinsAgain() {
+        DrivenNode older = processAt(10);
+        older.runFor(5 * INTERVAL);
+        DrivenNode younger = processAt(20);
+        deliver(claim(older, younger), younger);
+        assertThat(younger.membership.conflictingMember()).isNotNull();
+        assertThat(younger.sentTo(address(1), Message.Join.class)).isEmpty();
+        younger.runFor(LAN.seedRetryNanos());
+        assertThat(younger.sentTo(address(1), Message.Join.class)).isNotEmpty();
+    }
+
+    @Test
+    void aLoneMemberKeepsItsNameWhenTheJoinerSwapsItsTwoAddresses() {
+        DrivenNode seed = new DrivenNode(member(0).withAddress(address(10), 0), LAN);
+        seed.runFor(5 * INTERVAL);
+        Address v6 = Address.parse("2001:db8::20", 7946);
+        Member joiner = member(0).withAddress(address(20), 0).withAlternateAddress(v6);
+        seed.receive(address(20), new Message.Join(joiner, address(10), 0));
+        seed.receive(v6, new Message.NameConflict(joiner.withAddress(v6, 1).withAlternateAddress(address(20)), 0));
+        assertThat(seed.membership.conflictingMember()).isNull();
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.state.LocalWrite;
 import dev.grapevine.state.ReplicationProgress;
@@ -16,6 +17,7 @@ import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.MembershipSettings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +91,21 @@ class NodeIdentityTest {
         sim.runFor(Duration.ofMinutes(2));
         assertConverged();
         assertThat(node(sim.hosts().get(2)).membership().self()).isEqualTo(before);
+    }
+
+    /** If updates rode on the replies to a join, the joiner would learn of members, and gossip its own record to them. */
+    @Test
+    void aDuplicateWithUpdatesOfItsOwnStaysOutOfAClusterThatIsGossiping() {
+        cluster();
+        Member before = node(sim.hosts().get(2)).membership().self();
+        Host duplicate = add("n2");
+        sim.command(duplicate, new MemberCommand.SetTags(Tags.of(Map.of("role", "copy"))));
+        sim.command(sim.hosts().get(0), new MemberCommand.SetTags(Tags.of(Map.of("role", "seed"))));
+        join(duplicate, sim.hosts().get(0));
+        sim.runFor(Duration.ofMinutes(1));
+        assertThat(node(duplicate).membership().conflictingMember()).isNotNull();
+        assertThat(node(sim.hosts().get(2)).membership().self()).isEqualTo(before);
+        assertConverged();
     }
 
     @Test

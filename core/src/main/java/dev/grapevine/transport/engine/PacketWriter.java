@@ -120,10 +120,11 @@ final class PacketWriter {
         to = null;
         int messageBytes = body.position();
         boolean isReply = route.equals(inbox.replyRoute(peer));
-        // What is piggybacked is for members only, and stays within the amplification limit.
+        // What is piggybacked stays within the amplification limit. It is for members only, so that only a join, which
+        // checks its name, makes a process a member.
         if (route.isUdp() && messageBytes > 0)
             capacity = Math.min(capacity, packetSender.allowance(peer) - Sender.MAX_BYTES);
-        if (!route.isRelay() && (isReply || context.host.memberAt(peer) != null)) context.host.piggyback(packer);
+        if (!route.isRelay() && context.host.memberAt(peer) != null) context.host.piggyback(packer);
         if (body.position() == 0) return;
         if ((isBestEffort || namesSender) && route.isUdp()) put(new Sender(context.self.address()));
         if (isBestEffort) {
