@@ -58,8 +58,8 @@ final class GapRepair {
     /** Batches from {@code first} on are expected without a request. */
     private record Transit(long first, long untilNanos) {}
 
-    /** The members that report a gap as evicted, and the range that they all agree on. */
-    private record LossReport(long low, Position last, List<Address> reporters) {}
+    /** The members that report a gap as evicted, the range that they all agree on, and when the others were last asked. */
+    private record LossReport(long low, Position last, List<Address> reporters, long askedNanos) {}
 
     private final TopicContext context;
     private final MessageStore store;
@@ -534,21 +534,24 @@ final class GapRepair {
         // An expired batch is gone on all nodes. If the peer only ran out of memory or misjudges its age, several
         // members must confirm the loss. If this node has not seen so high a batch number, several responses are
         // required, so that one bad packet does no harm. They may all come from one member, which may be the only one
-        // left from that time.
+        // left from that time. Members that never had a batch do not respond, so a report also counts again when they
+        // have had the time to send it.
         boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos()
                 && !log.hasUnexpiredUpTo(last.number(), context.nowNanos);
         if (last.number() > log.highest || !expired) {
             LossReport report = lossReports.remove(key);
             boolean isFirstReport = report == null || report.low() != log.contiguousUpTo();
-            if (report == null || isFirstReport) report = new LossReport(log.contiguousUpTo(), last, new ArrayList<>());
-            if (expired || !report.reporters().contains(from))
+            if (report == null || isFirstReport) report = new LossReport(log.contiguousUpTo(), last, new ArrayList<>(), context.nowNanos);
+            boolean asksAgain = context.nowNanos - report.askedNanos() >= context.adaptiveTimeout(MAX_LAG_NANOS);
+            if (expired || asksAgain || !report.reporters().contains(from))
                 report.reporters().add(from);
             if (report.last().number() < last.number()) last = report.last();
             int requiredReports = expired ? TopicContext.LOSS_CONFIRMATIONS : context.requiredLossConfirmations();
             if (report.reporters().size() < requiredReports) {
-                lossReports.put(key, new LossReport(log.contiguousUpTo(), last, report.reporters()));
+                long askedNanos = asksAgain ? context.nowNanos : report.askedNanos();
+                lossReports.put(key, new LossReport(log.contiguousUpTo(), last, report.reporters(), askedNanos));
                 if (expired) requestOne(log, from, last.number()); // triggers the next response
-                else if (isFirstReport) askOthers(log, from);
+                else if (isFirstReport || asksAgain) askOthers(log, from);
                 emptyComparisons = 0; // so that anti-entropy soon finds another reporter
                 if (lossReports.size() > MAX_PUBLISHERS) lossReports.pollFirstEntry();
                 return;

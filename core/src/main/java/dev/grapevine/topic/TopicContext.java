@@ -112,7 +112,9 @@ final class TopicContext {
         maxAhead = limits.get(Limit.BATCHES_AHEAD);
         reorderWindow = maxAhead / 8;
         windowBatches = Math.min(limits.get(Limit.BATCHES_IN_FLIGHT), maxAhead / 16);
-        batchesPerRequest = Math.min(limits.get(Limit.BATCHES_PER_REQUEST), maxAhead / 16);
+        // A larger request would be told that there is more, and be repeated at once.
+        int served = Math.min(limits.get(Limit.BATCHES_SERVED), maxAhead / 16);
+        batchesPerRequest = Math.min(limits.get(Limit.BATCHES_PER_REQUEST), served);
         maxUnreliable = Math.ceilDiv(windowBatches, 8);
         topology = Topology.of(self, settings);
     }

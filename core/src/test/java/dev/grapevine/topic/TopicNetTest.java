@@ -250,6 +250,27 @@ class TopicNetTest {
         assertThat(lost(0)).containsExactly("1..2");
     }
 
+    /** The others never had it, so they do not say that it is gone. */
+    @Test
+    void whatOnlyItsPublisherHadAndHasEvictedIsReportedAsLost() {
+        start(4);
+        net.partition(1, 0, 0, 0);
+        net.submit(0, new TopicCommand.Publish("t", Guarantee.FIFO, 60 * MINUTE_MILLIS, new byte[3]));
+        for (int i = 0; i < 40; i++) {
+            net.run(SECOND / 2);
+            publish(0, "large", Guarantee.BEST_EFFORT, new byte[1_000_000]);
+        }
+        net.heal();
+        net.run(5 * SECOND);
+        net.submit(0, new TopicCommand.Publish("t", Guarantee.FIFO, 60 * MINUTE_MILLIS, new byte[3]));
+        net.run(30 * SECOND);
+
+        for (int node = 1; node < 4; node++) {
+            assertThat(lost(node)).containsExactly("1..1");
+            assertThat(delivered(node)).anyMatch(batch -> batch.topic().equals("t"));
+        }
+    }
+
     @Test
     void goneResponsesRightAfterASuspendAreReportedAsLoss() {
         start(3);

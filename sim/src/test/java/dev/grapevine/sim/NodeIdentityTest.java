@@ -98,7 +98,8 @@ class NodeIdentityTest {
     void aDuplicateWithUpdatesOfItsOwnStaysOutOfAClusterThatIsGossiping() {
         cluster();
         Member before = node(sim.hosts().get(2)).membership().self();
-        Host duplicate = add("n2");
+        // It advertises another address than it sends from, so that the seed replies to its join at once.
+        Host duplicate = sim.add(start -> machine("n2", start, start.address().withPort(7000)));
         sim.command(duplicate, new MemberCommand.SetTags(Tags.of(Map.of("role", "copy"))));
         sim.command(sim.hosts().get(0), new MemberCommand.SetTags(Tags.of(Map.of("role", "seed"))));
         join(duplicate, sim.hosts().get(0));
