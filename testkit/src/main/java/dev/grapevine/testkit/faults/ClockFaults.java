@@ -16,23 +16,35 @@ final class ClockFaults {
     /** So that the clocks do not part by more than a wrong one does. */
     private static final double MAX_DRIFT_SECONDS = 3_600;
 
+    /** Long enough for a job to run by the wrong clock. */
+    private static final double MIN_SECONDS_PER_JUMP = 8;
+
     private ClockFaults() {}
 
+    /** Lets a clock jump up to three times, as when two sources of time disagree. Some jumps come with a reboot. */
     static void jump(Injection fault) {
+        Cluster cluster = fault.cluster;
         fault.victim().ifPresent(victim -> {
-            long range = fault.pick(List.of(2_000L, 60_000L, MAX_LASTING_MILLIS, DAYS_MILLIS, DAYS_MILLIS));
-            setOffset(fault.cluster, victim, fault.random.nextLong(-range, range));
-            if (fault.oneIn(3))
-                fault.cluster.inBackground(() -> ProcessFaults.restart(
-                        fault.lasting(0.1), victim, false, fault.random.nextBoolean())); // as a reboot does
-            if (range <= MAX_LASTING_MILLIS && fault.random.nextBoolean()) return;
-            // So far off, a clock is a fault for as long as it stays so: it may refuse every certificate.
-            if (range > MAX_LASTING_MILLIS)
-                fault.cluster.begin(
-                        Cause.CLOCK, fault.cluster.topology.machineOf(victim), "that clock stays wrong", fault.seconds);
-            fault.cluster.sleep(fault.seconds);
-            setOffset(fault.cluster, victim, 0);
+            long range = fault.pick(List.of(2_000L, 60_000L, MAX_LASTING_MILLIS, DAYS_MILLIS, DAYS_MILLIS, DAYS_MILLIS));
+            int jumps = fault.random.nextInt(1, 4);
+            double seconds = Math.max(fault.seconds / jumps, Math.min(fault.seconds, MIN_SECONDS_PER_JUMP));
+            int sign = fault.random.nextBoolean() ? 1 : -1;
+            for (int i = 0; i < jumps; i++, sign = -sign) {
+                setOffset(cluster, victim, sign * fault.random.nextLong(range));
+                if (fault.oneIn(3)) cluster.inBackground(() -> reboot(fault, victim));
+                // So far off, a clock is a fault for as long as it stays so: it may refuse every certificate.
+                if (range > MAX_LASTING_MILLIS)
+                    cluster.begin(Cause.CLOCK, cluster.topology.machineOf(victim), "that clock stays wrong", seconds);
+                cluster.sleep(seconds);
+            }
+            if (range > MAX_LASTING_MILLIS || fault.random.nextBoolean()) setOffset(cluster, victim, 0);
         });
+    }
+
+    private static void reboot(Injection fault, Instance first) {
+        for (Instance running : fault.cluster.available())
+            if (running.pod().host() == first.pod().host())
+                ProcessFaults.restart(fault.lasting(0.1), running, false, fault.random.nextBoolean());
     }
 
     private static void setOffset(Cluster cluster, Instance victim, long millis) {

@@ -45,6 +45,7 @@ final class Cluster implements AutoCloseable {
     private static final double LEAVE_TIMEOUT = 25 + 7 + 20 + 4 + 60;
 
     private static final double RESTART_BACKOFF = 5;
+    private static final double FOR_EVER = 1e9;
     private static final int FIRST_NEW_ADDRESS = 1_024;
 
     /** What a restart keeps. */
@@ -447,15 +448,9 @@ final class Cluster implements AutoCloseable {
         simulated.runFor(duration(seconds));
     }
 
-    /** Polls a condition, less and less often, so that a wait of days is cheap. Returns false after so many seconds. */
+    /** Blocks until a condition holds, which is tested up to a hundred times a second. Returns false after so many seconds. */
     boolean await(BooleanSupplier condition, double seconds) {
-        double start = history.now();
-        while (!condition.getAsBoolean()) {
-            double waited = history.now() - start;
-            if (waited >= seconds - 1e-9) return false;
-            sleep(Math.min(seconds - waited, Math.max(0.05, waited / 4)));
-        }
-        return true;
+        return simulated.runUntil(condition, duration(Math.min(seconds, FOR_EVER))) || condition.getAsBoolean();
     }
 
     static Duration duration(double seconds) {

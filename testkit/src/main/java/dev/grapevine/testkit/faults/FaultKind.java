@@ -72,6 +72,18 @@ public enum FaultKind {
             case EXPIRED_CERTIFICATE -> setup.has(Option.TLS);
             case REPLAYED_PACKETS -> setup.has(Option.ENCRYPTION_KEY) || setup.has(Option.TLS);
             case SMALL_HEAP -> setup.has(Option.LARGE_STATE);
+            // A member keeps its name only if it responds in time, which a delayed datagram does not.
+            case DUPLICATE_NAME ->
+                !setup.has(Option.REORDERING) || !setup.has(Option.TCP_DROPPED) && !setup.has(Option.TCP_REJECTED);
+            default -> true;
+        };
+    }
+
+    /** Returns whether minutes of this fault can do what seconds of it cannot. */
+    boolean worsensWithTime() {
+        return switch (this) {
+            case CRASH_ON_EVENT, CRASH_LOOP, REPEATED_PAUSES, CHURN, DRAIN, ROLLOUT, CRASH, STOP, REPLAYED_PACKETS ->
+                false;
             default -> true;
         };
     }
@@ -79,7 +91,7 @@ public enum FaultKind {
     /** Returns the seconds that this fault is added to its length, since it would not show sooner. */
     double incubation() {
         return switch (this) {
-            case SLOW_ARBITER, STUCK_PODS, SMALL_HEAP -> 90;
+            case SLOW_ARBITER, STUCK_PODS, SMALL_HEAP -> 75;
             default -> 0;
         };
     }

@@ -53,9 +53,10 @@ final class Injection {
 
     /** Returns one of these, or up to half of them; none if there are none. */
     List<Instance> someOf(List<Instance> candidates) {
+        int half = candidates.size() / 2;
         return random.nextBoolean()
                 ? take(aim(candidates), 1)
-                : take(candidates, 1 + random.nextInt(Math.max(1, candidates.size() / 2)));
+                : take(candidates, Math.max(1, random.nextBoolean() ? half : random.nextInt(half + 1)));
     }
 
     List<Instance> take(List<Instance> candidates, int count) {

@@ -57,10 +57,11 @@ final class NetworkFaults {
     /** Partitions that follow each other without a gap, so that some members carry news from one side to the other. */
     static void shiftPartition(Injection fault) {
         List<Instance> side = new ArrayList<>(fault.take(fault.cluster.history.running(), 1));
-        int stages = fault.random.nextInt(2, 4);
+        int stages = fault.random.nextInt(2, 5);
+        int longest = fault.random.nextInt(2);
         for (int stage = 0; stage < stages; stage++) {
             Injection part =
-                    fault.lasting(fault.random.nextBoolean() ? fault.seconds : fault.random.nextDouble(0.5, 6));
+                    fault.lasting(stage == longest ? fault.seconds : fault.random.nextDouble(0.5, 15));
             List<Instance> running = fault.cluster.history.running();
             side.retainAll(running);
             if (!side.isEmpty()) isolate(part.lasting(part.seconds + 0.001), side);

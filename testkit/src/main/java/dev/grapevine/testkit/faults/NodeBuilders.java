@@ -40,7 +40,7 @@ final class NodeBuilders {
         Grapevine.Builder builder = forNetwork(setup, pod.name(), defect == Revision.Defect.WRONG_KEY)
                 .coldStartTimeout(Cluster.duration(setup.coldStartTimeout()))
                 .heapBytes(needsMuchHeap ? 4 * HEAP_BYTES : HEAP_BYTES)
-                .topicBufferBytes(32 << 20);
+                .topicBufferBytes(setup.topicBufferBytes());
         Map<String, String> tags = new TreeMap<>(Map.of("host", "machine" + pod.machine()));
         if (!zone.isEmpty()) tags.put("zone", zone);
         builder.tags(tags);
@@ -48,7 +48,7 @@ final class NodeBuilders {
         if (pod.disk() != Pod.NO_DISK) builder.dataDirectory(Path.of("disk" + pod.disk()));
         if (setup.has(Option.SLOW_REPLICATION)) builder.stateBytesPerSecond(SLOW_BYTES_PER_SECOND);
         if (setup.has(Option.EARLY_REAPING))
-            builder.reapFailedAfter(Cluster.duration(Swarm.logUniform(setup.random("reaping"), 10, 300)));
+            builder.reapFailedAfter(Cluster.duration(Swarm.logUniform(setup.random("reaping"), 5, 40)));
         if (setup.has(Option.CUSTOM_TIMES)) setTimes(builder, setup.random("times"));
         if (setup.has(Option.CUSTOM_GOSSIP)) setGossip(builder, setup.random("gossip of revision " + pod.revision()));
         return builder;

@@ -98,6 +98,7 @@ final class Platform implements SeedProvider {
                 .filter(instance -> instance.remaining(Disturbance.Cause.UNLISTED_PODS) == 0)
                 .toList();
         Stream<Address> all = Stream.concat(listed.stream().map(this::address), stuck.stream());
+        if (!cluster.setup.hasFullListing()) return new Listing(texts(all), List.of(), Coverage.SOME_MEMBERS);
         Stream<Address> ready = listed.stream()
                 .filter(instance -> instance.isReady() && instance.stoppedAt() == History.NEVER)
                 .map(this::address);

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.faults;
 
+import dev.grapevine.testkit.history.Call;
 import dev.grapevine.testkit.history.Disturbance;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.Instance;
@@ -7,10 +8,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Processes that crash, stop, restart or freeze, and application code that misbehaves. */
 final class ProcessFaults {
     private static final double MAX_WAIT_SECONDS = 15;
+    private static final double LATELY_SECONDS = 3;
+    private static final Pattern NUMBERS_AND_LISTS = Pattern.compile("=\\[.*|\\d+");
 
     private ProcessFaults() {}
 
@@ -52,25 +56,28 @@ final class ProcessFaults {
     }
 
     /**
-     * Kills a process just as it has done something for the first time, such as becoming ready or getting a lease. The
-     * windows after such moments are too short for a random time to hit.
+     * Kills a process just as it has done something that it had not done lately, such as becoming ready or getting a lease.
+     * The windows after such moments are too short for a random time to hit.
      */
     static void crashOnEvent(Injection fault) {
         Cluster cluster = fault.cluster;
         Set<List<Object>> seen = new HashSet<>();
-        int next = 0;
-        for (double start = cluster.history.now();
-                cluster.history.now() < start + MAX_WAIT_SECONDS;
-                cluster.sleep(0.02)) {
+        double start = cluster.history.now();
+        double armedAt = start + (fault.oneIn(4) ? 0 : fault.random.nextDouble(4));
+        int next = cluster.history.events().size();
+        while (next > 0 && cluster.history.events().get(next - 1).at() > start - LATELY_SECONDS) next--;
+        for (double left; (left = start + MAX_WAIT_SECONDS - cluster.history.now()) > 0.001; ) {
             List<Event<?>> events = cluster.history.events();
+            int read = next;
+            cluster.await(() -> events.size() > read, left);
             List<Instance> candidates = new ArrayList<>();
             for (; next < events.size(); next++) {
                 Event<?> event = events.get(next);
-                if (seen.add(List.of(event.instance(), event.fact().getClass())) && event.at() > start)
+                if (seen.add(List.of(event.instance(), shape(event.fact()))) && event.at() > armedAt)
                     candidates.add(event.instance());
             }
             candidates.retainAll(cluster.available());
-            if (candidates.isEmpty() || !fault.oneIn(3)) continue;
+            if (candidates.isEmpty() || fault.oneIn(4)) continue;
             Instance victim = fault.pick(candidates);
             cluster.claim(victim);
             cluster.kill(victim, fault.oneIn(3));
@@ -78,6 +85,13 @@ final class ProcessFaults {
             cluster.replace(victim, fault.random);
             return;
         }
+    }
+
+    /** Returns what facts of one sort have in common: their text without numbers. */
+    private static String shape(Object fact) {
+        return fact.getClass().getEnclosingClass() == Call.class
+                ? fact.getClass().getName()
+                : NUMBERS_AND_LISTS.matcher(fact.toString()).replaceAll("");
     }
 
     /** Restarts a member again and again, while the only witness of its first writes may be cut off. */
@@ -99,28 +113,31 @@ final class ProcessFaults {
         });
     }
 
-    /** Ends up to all members within a few seconds, as a poisoned request does. Some of them may stop gracefully. */
+    /**
+     * Ends a majority or all of the members within a few seconds, as a poisoned request does. Some may stop gracefully, return
+     * under another name, or end again before the cluster has recovered.
+     */
     static void crashSeveral(Injection fault) {
         List<Instance> candidates = fault.cluster.available();
         List<Instance> side = fault.aim(candidates);
-        double spread = fault.between(0.01, 8);
+        int count = fault.oneIn(3) ? candidates.size() : candidates.size() / 2 + 1;
+        double spread = fault.between(0.01, 5);
+        boolean isMixed = !fault.oneIn(4);
         boolean keepsNames = !fault.oneIn(3);
-        boolean isMixed = fault.random.nextBoolean();
         fault.cluster.inParallel(
-                side.size() < candidates.size()
-                        ? side
-                        : fault.take(candidates, fault.random.nextInt(2, candidates.size() + 3)),
-                victim -> {
+                side.size() > 1 && side.size() < candidates.size() ? side : fault.take(candidates, count), victim -> {
                     fault.cluster.sleep(fault.random.nextDouble(spread));
                     Injection own = fault.lasting(fault.seconds + fault.random.nextDouble(spread));
-                    boolean isGraceful = isMixed && fault.random.nextBoolean();
-                    if (keepsNames != (isMixed && fault.oneIn(3))) {
-                        Instance next = restart(own, victim, isGraceful, true);
-                        if (next == victim || !isMixed || fault.random.nextBoolean()) return;
-                        fault.cluster.sleep(
-                                fault.between(0.1, 4)); // and is ended again, before the cluster has recovered
-                        restart(own, next, fault.random.nextBoolean(), true);
-                    } else replace(own, victim, isGraceful);
+                    boolean isGraceful = isMixed && fault.oneIn(3);
+                    if (isMixed ? fault.oneIn(3) : !keepsNames) {
+                        replace(own, victim, isGraceful);
+                        return;
+                    }
+                    Instance next = restart(own, victim, isGraceful, true);
+                    for (int left = isMixed && next != victim ? fault.random.nextInt(3) : 0; left > 0; left--) {
+                        fault.cluster.sleep(fault.between(0.05, 3));
+                        next = restart(fault.lasting(fault.between(0.1, 5)), next, fault.random.nextBoolean(), true);
+                    }
                 });
     }
 

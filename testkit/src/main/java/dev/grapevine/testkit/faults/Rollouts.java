@@ -16,7 +16,7 @@ final class Rollouts {
     /** After so long, a rollout goes on although its new pod is not ready. */
     private static final double PROGRESS_DEADLINE = 120;
 
-    private static final int MAX_CHURN = 120;
+    private static final int MAX_CHURN = 20;
 
     private Rollouts() {}
 
@@ -51,7 +51,7 @@ final class Rollouts {
         cluster.isRollingOut = true;
         cluster.revision = next;
         Disturbance rollout = cluster.begin(Cause.ROLLOUT, Topology.all(), description, History.NEVER);
-        cluster.cutsOffNextStart = fault.oneIn(3) ? fault.lasting(fault.seconds + 30) : null;
+        cluster.cutsOffNextStart = fault.random.nextBoolean() ? fault.lasting(fault.seconds + 30) : null;
         Predicate<Instance> isOld = instance -> instance.pod().revision() < next.number();
         replaceAll(fault, cluster.unclaimed().stream().filter(isOld).toList());
         cluster.await(
@@ -93,14 +93,11 @@ final class Rollouts {
     /** Replaces one pod again and again, so that many processes start and end while other faults last. */
     static void churn(Injection fault) {
         fault.victim().ifPresent(victim -> {
-            int count = Math.clamp((long) (fault.seconds / 8), 3, MAX_CHURN);
+            double pause = Math.max(fault.between(0.5, 6), fault.seconds / MAX_CHURN);
             boolean isInPlace = fault.random.nextBoolean();
-            double end = fault.cluster.history.now() + Math.max(30, 2 * fault.seconds);
-            Instance current = victim;
-            for (int i = 0; i < count && fault.cluster.history.now() < end; i++) {
+            double end = fault.cluster.history.now() + Math.max(10, fault.seconds);
+            for (Instance current = victim; fault.cluster.history.now() < end; fault.cluster.sleep(pause))
                 current = replace(fault, current, isInPlace);
-                fault.cluster.sleep(Math.min(15, fault.seconds / count));
-            }
         });
     }
 

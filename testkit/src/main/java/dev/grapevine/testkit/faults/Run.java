@@ -43,6 +43,9 @@ public final class Run {
     /** After so long, an operator looks at members that are not ready. */
     private static final double OPERATOR_DELAY = 100;
 
+    /** An operator's commands, and the time that a ring may then take to restart. */
+    private static final double REPAIR = 20;
+
     /** Health tells of a loss for 40 s, which may come to light late. */
     private static final double ALARM = 45;
 
@@ -142,7 +145,17 @@ public final class Run {
         }
         cluster.writer.addRecovery(faultsEndedAt);
         cluster.sleep(History.SETTLING * slowness + 0.5);
+        if (cluster.writer.isCalm() && !cluster.await(this::hasRecovered, History.EVENTUALLY * slowness)) {
+            history.running().forEach(instance -> instance.record(new OperatorArrives()));
+            cluster.onChange.run();
+            cluster.await(this::hasRecovered, REPAIR * slowness);
+        }
         cluster.onChange.run();
+    }
+
+    private boolean hasRecovered() {
+        return history.running().stream()
+                .noneMatch(instance -> workloads.stream().anyMatch(workload -> workload.isRecovering(instance)));
     }
 
     /** What ends a fault may begin another disturbance at the same instant. */
@@ -172,7 +185,6 @@ public final class Run {
         Setup setup = plan.setup();
         List<Instance> survivors = history.running();
         if (setup.has(Option.DISCONNECTED_PAIR) && survivors.size() > 2) disconnect(survivors.get(1), survivors.get(2));
-        if (cluster.writer.isCalm()) survivors.forEach(instance -> instance.record(new OperatorArrives()));
         cluster.sleep(LAST_LOAD);
         isLoaded = false;
         cluster.sleep(History.EVENTUALLY * setup.slowness());

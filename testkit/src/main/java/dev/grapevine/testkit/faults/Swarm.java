@@ -64,6 +64,15 @@ public record Swarm(
 
     private static final double DAY = 86_400;
 
+    /** Seconds that outlast the detection of a failure, and the cold start timeout. */
+    private static final double SHORT = 45;
+
+    /** Seconds that outlast a takeover, and the early reaping of failed members. */
+    private static final double MEDIUM = 120;
+
+    /** Seconds that outlast the ten minutes for which a member that has left stays listed. */
+    private static final double LONG = 1_000;
+
     /** Their state stays the same size, so that growth is a leak. */
     private static final Set<String> BOUNDED =
             Set.of("registers", "rings", "rpc", "locks", "jobs", "rate-limits", "services");
@@ -108,9 +117,9 @@ public record Swarm(
     public Plan draw(long seed) {
         Setup empty = new Setup(seed, 1, List.of(), Set.of(), Map.of());
         Focus focus = Focus.draw(empty.random("focus"));
-        double longest = longestFault(empty.random("longest fault"));
+        double longest = longestFault(empty.random("longest fault"), focus);
         Set<Option> options = drawOptions(empty, focus);
-        int size = members > 0 ? members : drawMembers(empty.random("members"), longest, options);
+        int size = members > 0 ? members : drawMembers(empty.random("members"), focus, longest, options);
         Setup setup =
                 new Setup(seed, size, drawWorkloads(empty, focus, options), options, drawLimits(empty, focus, options));
         return new Plan(setup, drawSteps(setup, focus, longest));
@@ -121,22 +130,20 @@ public record Swarm(
     }
 
     /** Most histories are short, since the cost of one is its members times its length. */
-    private static double longestFault(RandomGenerator random) {
+    private static double longestFault(RandomGenerator random, Focus focus) {
+        if (random.nextDouble() >= focus.longFaults()) return SHORT;
         double draw = random.nextDouble();
-        if (draw < 0.65) return 45;
-        if (draw < 0.98) return 150;
-        if (draw < 0.999) return 2_000;
-        return logUniform(random, DAY / 24, 2 * DAY);
+        if (draw < 0.9) return MEDIUM;
+        return draw < 0.997 ? LONG : logUniform(random, DAY / 24, 2 * DAY);
     }
 
-    private static int drawMembers(RandomGenerator random, double longest, Set<Option> options) {
-        double draw = random.nextDouble();
-        if (longest > 2_000 || options.contains(Option.LARGE_STATE)) return random.nextInt(2, 4);
-        if (draw < 0.12) return 1;
-        if (draw < 0.35) return 2;
-        if (draw < 0.72) return 3;
-        if (draw < 0.97 || longest > 150 || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(4, 6);
-        return (int) logUniform(random, 6, Plan.MAX_MEMBERS + 1);
+    private static int drawMembers(RandomGenerator random, Focus focus, double longest, Set<Option> options) {
+        if (longest > MEDIUM || options.contains(Option.LARGE_STATE) || options.contains(Option.QUIET_NIGHTS))
+            return random.nextInt(2, 4);
+        int[] sizes = focus.sizes();
+        int draw = random.nextInt(Arrays.stream(sizes).sum());
+        for (int size = 1; size < sizes.length; size++) if ((draw -= sizes[size - 1]) < 0) return size;
+        return (int) logUniform(random, sizes.length, Plan.MAX_MEMBERS + 1);
     }
 
     private List<String> drawWorkloads(Setup seeded, Focus focus, Set<Option> options) {
@@ -151,8 +158,11 @@ public record Swarm(
         allowed.removeIf(
                 name -> without.contains(name) || options.contains(Option.QUIET_NIGHTS) && !BOUNDED.contains(name));
         RandomGenerator random = seeded.random("workloads");
+        List<String> main =
+                focus.mainWorkloads().stream().filter(allowed::contains).toList();
+        if (main.isEmpty()) main = allowed;
+        if (!main.isEmpty()) chosen.add(pick(main, random));
         for (String name : allowed) if (random.nextDouble() < focus.probability(name)) chosen.add(name);
-        if (chosen.isEmpty() && !allowed.isEmpty()) chosen.add(allowed.get(random.nextInt(allowed.size())));
         if (options.contains(Option.LARGE_STATE) && allowed.contains("tombstones")) chosen.add("tombstones");
         return chosen;
     }
@@ -180,9 +190,11 @@ public record Swarm(
         if (!options.contains(Option.ARBITER)) options.remove(Option.ARBITER_REQUIRED);
         if (!options.contains(Option.KUBERNETES))
             options.remove(Option.QUIET_NIGHTS); // or the dead stay listed for days
+        if (!options.contains(Option.KUBERNETES) && !options.contains(Option.DATABASE_SEEDS))
+            options.remove(Option.PLAIN_LISTING);
         excludes.accept(
                 Option.QUIET_NIGHTS,
-                List.of(Option.ENDLESS_LOAD, Option.LARGE_STATE, Option.LARGE_VALUES, Option.BURSTS));
+                List.of(Option.PLAIN_LISTING, Option.ENDLESS_LOAD, Option.LARGE_STATE, Option.LARGE_VALUES, Option.BURSTS));
         excludes.accept(Option.KUBERNETES, List.of(Option.DATABASE_SEEDS, Option.FOREIGN_PODS));
         excludes.accept(Option.DATABASE_SEEDS, List.of(Option.FOREIGN_PODS));
         excludes.accept(
@@ -205,13 +217,13 @@ public record Swarm(
     private Map<Limit, Integer> drawLimits(Setup seeded, Focus focus, Set<Option> options) {
         RandomGenerator random = seeded.random("limits");
         boolean isGiven = only.contains(LIMITS) || options().map(Plan::label).anyMatch(only::contains);
-        boolean shrinks = isGiven ? only.contains(LIMITS) : random.nextDouble() < (focus == Focus.STATE ? 0.7 : 0.35);
+        boolean shrinks = isGiven ? only.contains(LIMITS) : random.nextDouble() < focus.shrunkLimits();
         Map<Limit, Integer> limits = new EnumMap<>(Limit.class);
         if (!shrinks || without.contains(LIMITS) || options.contains(Option.QUIET_NIGHTS)) return limits;
-        double share = logUniform(random, 0.03, 0.8);
+        double share = logUniform(random, 0.03, 0.6);
         for (Limit limit : Limit.values()) {
             RandomGenerator own = seeded.random(limit.name());
-            if (own.nextDouble() < (limit.effect() == Limit.Effect.FORGETS ? Math.max(share, 0.6) : share))
+            if (own.nextDouble() < (limit.effect() == Limit.Effect.FORGETS ? 0.5 : share))
                 limits.put(limit, Math.min(limit.defaultValue(), limit.smallest() + own.nextInt(2)));
         }
         return limits;
@@ -222,31 +234,34 @@ public record Swarm(
         RandomGenerator random = setup.random("steps");
         List<FaultKind> kinds = drawKinds(setup, focus, random);
         List<Step> steps = new ArrayList<>();
-        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, setup.members() > 5 ? 5 : 12);
-        boolean settles = random.nextInt(3) > 0; // otherwise the first fault may hit the cold start
-        for (double rest = 0, limit = longest; left > 0; limit = Math.min(limit, 150)) {
-            FaultKind kind = kinds.get(random.nextInt(kinds.size()));
-            boolean hibernates = kind == FaultKind.FULL_STOP && random.nextInt(4) == 0; // free, if nothing else runs
-            double seconds = limit > 45 && random.nextInt(3) > 0 || limit > 150
-                    ? random.nextDouble(0.3, 1) * limit
-                    : shortFault(random);
+        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, 1 + (setup.members() > 5 ? 2 : focus.maxFaults()));
+        boolean settles = random.nextDouble() >= focus.faultsAtStart();
+        double unusedLongest = longest;
+        for (double rest = 0; left > 0; ) {
+            boolean isLong = unusedLongest > SHORT && (settles || left < 5);
+            FaultKind kind = pick(isLong ? lasting(kinds) : kinds, random);
+            boolean hibernates = kind == FaultKind.FULL_STOP && random.nextInt(6) == 0; // free, if nothing else runs
+            double seconds = isLong ? random.nextDouble(0.4, 1) * unusedLongest : shortFault(random);
+            if (isLong) unusedLongest = faults > 0 ? Math.min(longest, MEDIUM) : 0;
             if (kind == FaultKind.PARTITION || kind == FaultKind.SHIFTING_PARTITION)
                 seconds += 6; // so that the sides notice it
             seconds = hibernates ? logUniform(random, 60, 4 * DAY) : seconds + kind.incubation();
             if (settles || hibernates) steps.add(new Step(FaultKind.SETTLE, 0, 0, 0));
-            double after = random.nextInt(4) == 0 ? logUniform(random, 0.001, 1) : random.nextDouble(8);
-            if (steps.isEmpty() && random.nextBoolean()) after = 0; // before the members have met
+            double after = random.nextInt(4) == 0 ? logUniform(random, 0.001, 1) : random.nextDouble(5);
+            if (steps.isEmpty() && random.nextInt(3) > 0) after = 0; // before the members have met
             steps.add(new Step(kind, after + (settles || hibernates ? 0 : rest), seconds, steps.size() + 1));
-            int others = hibernates ? 0 : Math.min(left - 1, random.nextInt(kind.incubation() > 0 ? 1 : 0, 5));
+            int others = hibernates ? 0 : Math.min(left - 1, drawOthers(random));
+            if (isLong || kind.incubation() > 0) others = Math.max(others, Math.min(left - 1, 1));
             double span = hibernates ? 0 : seconds - kind.incubation();
             double[] times = DoubleStream.generate(() -> momentOf(span, random))
                     .limit(others)
                     .sorted()
                     .toArray();
             for (int i = 0; i < others; i++) {
-                FaultKind other = kinds.get(random.nextInt(kinds.size()));
-                double lasts = switch (random.nextInt(4)) {
-                    case 0 -> Math.clamp(span - times[i], 0.002, 150); // they end together
+                FaultKind other = pick(kinds, random);
+                if (other == kind) other = pick(kinds, random);
+                double lasts = switch (other == FaultKind.CHURN ? 0 : random.nextInt(4)) {
+                    case 0 -> Math.clamp(span - times[i], 0.002, MEDIUM); // they end together
                     case 1 -> shortFault(random);
                     default -> logUniform(random, 0.05, 10);
                 };
@@ -255,9 +270,23 @@ public record Swarm(
             }
             left -= 1 + others;
             rest = Math.max(0, span - (others == 0 ? 0 : times[others - 1]));
-            settles = hibernates || random.nextBoolean();
+            settles = hibernates || random.nextInt(4) > 0;
         }
         return steps;
+    }
+
+    private static int drawOthers(RandomGenerator random) {
+        return pick(List.of(0, 0, 0, 0, 1, 1, 1, 2, 3, 4), random);
+    }
+
+    /** Prefers the faults whose length matters, for an episode that takes long. */
+    private static List<FaultKind> lasting(List<FaultKind> kinds) {
+        List<FaultKind> lasting = kinds.stream().filter(FaultKind::worsensWithTime).toList();
+        return lasting.isEmpty() ? kinds : lasting;
+    }
+
+    private static <T> T pick(List<T> choices, RandomGenerator random) {
+        return choices.get(random.nextInt(choices.size()));
     }
 
     /** Returns when another fault strikes: as the cluster notices one of this length, at any time during it, or as it recovers. */
@@ -265,18 +294,18 @@ public record Swarm(
         return switch (random.nextInt(6)) {
             case 0 -> logUniform(random, 0.001, 5);
             case 1 -> seconds + logUniform(random, 0.001, 8);
-            case 2 -> random.nextDouble(20);
+            case 2, 3 -> random.nextDouble(Math.min(15, seconds + 5));
             default -> random.nextDouble() * seconds;
         };
     }
 
     private static double shortFault(RandomGenerator random) {
-        return switch (random.nextInt(6)) {
+        return switch (random.nextInt(8)) {
             case 0 -> logUniform(random, 0.002, 1);
-            case 1 -> random.nextDouble(0.5, 4);
-            case 2, 3 -> random.nextDouble(3, 12);
-            case 4 -> random.nextDouble(8, 25);
-            default -> random.nextDouble(15, 45);
+            case 1, 2 -> random.nextDouble(0.5, 4);
+            case 3, 4, 5 -> random.nextDouble(3, 12);
+            case 6 -> random.nextDouble(8, 25);
+            default -> random.nextDouble(15, SHORT);
         };
     }
 

@@ -46,9 +46,9 @@ final class ColdStarts {
                 .toList();
         if (peers.stream().anyMatch(peer -> peer.readyAt() < at)) return false;
         double since = peers.stream().mapToDouble(Instance::startedAt).reduce(self.startedAt(), Math::min);
-        return history.setup().hasSeedProvider()
-                ? history.had(since, at, Cause.UNLISTED_PODS)
-                : at - since >= CLOCK_RATE * history.setup().coldStartTimeout();
+        return history.had(since, at, Cause.UNLISTED_PODS)
+                || !history.setup().hasFullListing()
+                        && at - since >= CLOCK_RATE * history.setup().coldStartTimeout();
     }
 
     /** Returns whether a member has reported that it dropped state which was older than the history of its peers. */

@@ -2,12 +2,13 @@ package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.Codec;
 import dev.grapevine.PNCounter;
-import dev.grapevine.testkit.history.Disturbance;
-import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Setup.Option;
 import dev.grapevine.testkit.history.Workload;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +25,9 @@ final class CounterWorkload implements Workload {
     static final String TOTAL = "total";
     private static final String EXPIRING = "expiring";
     private static final int BITS = 40;
-    private static final int STEPS_PER_DELETE = 3;
+
+    /** So many short-lived counters are changed side by side, so that each fault meets them in many states. */
+    private static final int DELETABLE = 8;
     private static final Duration TIME_TO_LIVE = Duration.ofSeconds(5);
 
     record Count(String counter, long delta) {}
@@ -43,6 +46,10 @@ final class CounterWorkload implements Workload {
     private final Map<String, Integer> changes = new TreeMap<>(); // by prefix
     private final Set<String> names = new TreeSet<>(Set.of(TOTAL));
 
+    private final List<String> deletable = new ArrayList<>(); // their prefixes, oldest first
+    private final Set<String> deleted = new HashSet<>();
+    private int created;
+
     @Override
     public void start(Instance instance) {
         List<Instance> others = instance.history().running().stream()
@@ -55,10 +62,7 @@ final class CounterWorkload implements Workload {
                     others.stream()
                             .mapToLong(other -> counter(other, name).value())
                             .reduce(-1, (a, b) -> a & b)));
-        instance.after(instance.random().nextDouble(2), () -> {
-            countSlowly(instance);
-            count(instance, deletable(instance), 1);
-        });
+        instance.after(instance.random().nextDouble(2), () -> countSlowly(instance));
     }
 
     @Override
@@ -69,7 +73,7 @@ final class CounterWorkload implements Workload {
                         new Count(TOTAL, 1), () -> counter(instance, TOTAL).add(1));
             case 2 -> count(instance, "up", 1);
             case 3 -> count(instance, "down", -1);
-            case 4, 9 -> countOrDelete(instance);
+            case 4, 9, 10 -> countOrDelete(instance);
             case 5 -> {
                 if (instance.random().nextInt(4) == 0) countSlowly(instance);
             }
@@ -88,7 +92,6 @@ final class CounterWorkload implements Workload {
     @Override
     public void beforeEnd(Instance instance) {
         countSlowly(instance);
-        count(instance, deletable(instance), 1);
     }
 
     @Override
@@ -103,21 +106,11 @@ final class CounterWorkload implements Workload {
         instance.record(new Residue(instance.node().state().status().usedBytes(EXPIRING)));
     }
 
-    /** These two counters get many writers, so that their runs are folded. */
+    /** These counters get many writers, so that their runs are folded. */
     private void countSlowly(Instance instance) {
         instance.call(new Count(TOTAL, 1), () -> counter(instance, TOTAL).add(1));
         count(instance, "slow", 1);
-    }
-
-    /** Each series of partitions begins a new counter, so that some members never see its first changes. */
-    private static String deletable(Instance instance) {
-        int series = 0;
-        double until = -1;
-        for (Disturbance partition : instance.history().disturbances(Cause.PARTITION)) {
-            if (partition.from() > until) series++;
-            until = Math.max(until, partition.to());
-        }
-        return "deleted" + series + "_";
+        for (String prefix : deletable) count(instance, prefix, 1);
     }
 
     private String current(String prefix) {
@@ -133,16 +126,23 @@ final class CounterWorkload implements Workload {
         instance.call(new Count(name, delta), () -> counter(instance, name).add(delta));
     }
 
-    /** It deletes only while members may be apart, and so leaves the runs before that time to be folded. */
+    /** Begins a counter on all processes at about the same time, changes one, or deletes one for its only time. */
     private void countOrDelete(Instance instance) {
-        String name = current(deletable(instance));
-        double now = instance.history().now();
-        if (names.contains(name)
-                && instance.history().had(now, now)
-                && instance.random().nextInt(STEPS_PER_DELETE) == 0) {
-            PNCounter counter = counter(instance, name);
-            instance.call(new Delete(name, counter.value()), counter::delete);
-        } else if (instance.random().nextInt(3) == 0 || !names.contains(name)) count(instance, deletable(instance), 1);
+        History history = instance.history();
+        if (history.setup().has(Option.REAL_PROCESSES)) return;
+        if (deletable.isEmpty() || instance.random().nextInt(4) == 0) {
+            String prefix = "deletable" + created++ + "_";
+            if (deletable.size() == DELETABLE) deletable.remove(instance.random().nextInt(DELETABLE));
+            deletable.add(prefix);
+            for (Instance each : history.running()) each.after(each.random().nextDouble(), () -> count(each, prefix, 1));
+            return;
+        }
+        String prefix = instance.pick(deletable);
+        if (instance.random().nextInt(3) > 0 || !deleted.add(prefix)) count(instance, prefix, 1);
+        else {
+            PNCounter counter = counter(instance, current(prefix));
+            instance.call(new Delete(current(prefix), counter.value()), counter::delete);
+        }
     }
 
     private static PNCounter counter(Instance instance, String name) {

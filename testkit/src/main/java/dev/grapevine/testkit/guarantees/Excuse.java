@@ -19,6 +19,7 @@ enum Excuse {
     LOST_JOB_RECORD,
     CLOCK_SET_BACK,
     BEFORE_JOIN,
+    EVICTED,
     OWN_FLOOD;
 
     /** Counts a use of this excuse if it applies, and returns whether it does. */

@@ -49,6 +49,11 @@ final class GroupWorkload implements Workload {
             watch.sample(instance, instance.node().ring(RING, instance.pod().ringOptions()));
     }
 
+    @Override
+    public boolean isRecovering(Instance instance) {
+        return watch.isStopped(instance);
+    }
+
     /** Returns the periods in which each process had a lease in the group. */
     static List<Tenure> sessions(History history) {
         return Tenure.byResource(history, SESSION).values().stream()

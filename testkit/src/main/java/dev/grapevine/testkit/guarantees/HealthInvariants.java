@@ -210,7 +210,7 @@ final class HealthInvariants {
                     && history.disturbances(0, at).stream()
                             .allMatch(fault -> fault.cause() == Cause.START
                                     || fault.cause() == Cause.LEAVE
-                                    || history.setup().hasSeedProvider() && fault.to() < at - AFTERMATH)
+                                    || history.setup().hasFullListing() && fault.to() < at - AFTERMATH)
                     && Quorums.hasArbiter(history, at)
                     && !ColdStarts.affected(history, at - AFTERMATH, at);
             if (isOrdinary)

@@ -36,6 +36,7 @@ final class JobInvariants {
 
     static final List<Invariant> ALL = List.of(
             new Invariant("occurrence-starts-once", JobInvariants::occurrenceStartsOnce),
+            new Invariant("schedule-moves-forward", JobInvariants::scheduleMovesForward),
             new Invariant("occurrences-run", JobInvariants::occurrencesRun),
             new Invariant("retries-finish", JobInvariants::retriesFinish),
             new Invariant("paused-job-stays-paused", JobInvariants::pausedJobStaysPaused),
@@ -135,6 +136,25 @@ final class JobInvariants {
                     "scheduledMillis=" + run.fact().scheduledMillis(),
                     () -> run.instance() + " starts the occurrence of "
                             + Instant.ofEpochMilli(run.fact().scheduledMillis()) + " again");
+        }
+    }
+
+    private static void scheduleMovesForward(History history, Checks checks) {
+        List<Event<Begins>> runs = runs(history, JobWorkload.ONCE);
+        for (int i = 1; i < runs.size(); i++) {
+            Event<Begins> before = runs.get(i - 1);
+            Event<Begins> run = runs.get(i);
+            if (!run.instance().wasAwake(before.at(), run.at())) continue; // it may have been starting this run
+            checks.require(
+                    run.fact().scheduledMillis() > before.fact().scheduledMillis() - MAX_CLOCK_STEP_MILLIS
+                            || Excuse.CLOCK_SET_BACK.applies(
+                                    checks, wrongClocks(history, run.at(), MAX_CLOCK_STEP_MILLIS) > 0.5)
+                            || Quorums.excusesTwoOwners(history, checks, run.at()),
+                    run.at(),
+                    JobWorkload.ONCE,
+                    () -> run.instance() + " starts the occurrence of "
+                            + Instant.ofEpochMilli(run.fact().scheduledMillis()) + " after that of "
+                            + Instant.ofEpochMilli(before.fact().scheduledMillis()));
         }
     }
 

@@ -69,7 +69,7 @@ final class LifecycleInvariants {
                     help.isEmpty()
                             || Excuse.FAILED_HOLDERS.applies(
                                     checks,
-                                    !history.setup().hasSeedProvider() && hadNoReadyPeer(history, help.orElseThrow())),
+                                    !history.setup().hasFullListing() && hadNoReadyPeer(history, help.orElseThrow())),
                     help.map(Event::at).orElse(recovery.from()),
                     "InitialSync",
                     () -> help.orElseThrow().instance() + " is not ready until an operator removes "
@@ -214,6 +214,8 @@ final class LifecycleInvariants {
                     check.accept(append.operation().key(), append.invokedAt());
             for (Event<TopicWorkload.Published> published : history.events(TopicWorkload.Published.class))
                 if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
+                    if (handedOver.contains(published.fact().message())
+                            || !TopicInvariants.excusesEviction(history, checks))
                     check.accept(published.fact().message(), published.at());
         }
     }

@@ -32,9 +32,10 @@ final class RateLimitWorkload implements Workload {
                             : RateLimit.of(5, Duration.ofMinutes(1)));
     }
 
-    /** Each rollout changes the size of the first limiter's bucket. */
+    /** Each rollout changes the size of the first limiter's bucket. In some histories, the pods differ in it all the time. */
     static long burst(Instance instance) {
-        return instance.pod().revision() % 2 == 1 ? LIMIT.burst() : 2 * LIMIT.burst();
+        boolean podsDiffer = instance.history().setup().random("two limits").nextInt(4) == 0;
+        return (instance.pod().revision() + (podsDiffer ? instance.pod().host() : 0)) % 2 == 1 ? LIMIT.burst() : 2 * LIMIT.burst();
     }
 
     private static void ask(Instance instance, String limiter, RateLimit limit) {

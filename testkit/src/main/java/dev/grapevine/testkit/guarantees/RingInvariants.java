@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.testkit.faults.Run;
 import dev.grapevine.testkit.guarantees.RingWorkload.View;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance;
@@ -64,7 +65,7 @@ final class RingInvariants {
     }
 
     static List<Owned> keys(History history, String ring) {
-        if (!history.setup().workloads().contains(RingWorkload.NAME)) return List.of();
+        if (!RingWorkload.rings(history.setup()).contains(ring)) return List.of();
         Map<String, List<Tenure>> tenures = Tenure.byResource(history, ring);
         return RingWorkload.KEYS.stream()
                 .map(key -> RingWorkload.resource(ring, key))
@@ -122,7 +123,7 @@ final class RingInvariants {
             // The last healthy moment at which it had an owner, or else when the first members agreed to start the
             // ring.
             double ownedAt = key.tenures.isEmpty() ? 0 : Math.max(0, key.tenures.getFirst().from - VOTERS_CHOSEN);
-            for (Period healthy : history.healthyPeriods()) {
+            for (Period healthy : untouchedPeriods(history)) {
                 double at = healthy.to() - 1e-6;
                 long owners =
                         key.tenures.stream().filter(tenure -> tenure.covers(at)).count();
@@ -130,7 +131,7 @@ final class RingInvariants {
                 boolean isDue = isOpen
                         || healthy.seconds()
                                 >= History.EVENTUALLY * history.setup().slowness();
-                double since = ownedAt;
+                double since = ownedAt <= at ? ownedAt : 0;
                 if (owners == 1) ownedAt = at;
                 if (Quorums.participants(history, at).isEmpty() || !isDue && owners != 1) continue;
                 List<String> reasons = RingWatch.reasons(history, key.ring, at);
@@ -149,6 +150,19 @@ final class RingInvariants {
                         () -> key.resource + " has " + owners + " owners in a healthy cluster " + reasons);
             }
         }
+    }
+
+    /** Returns the healthy periods, each only up to the arrival of an operator. */
+    private static List<Period> untouchedPeriods(History history) {
+        List<Period> periods = new ArrayList<>();
+        for (Period healthy : history.healthyPeriods())
+            periods.add(new Period(
+                    healthy.from(),
+                    history.events(Run.OperatorArrives.class).stream()
+                            .mapToDouble(Event::at)
+                            .filter(at -> at >= healthy.from())
+                            .reduce(healthy.to(), Math::min)));
+        return periods;
     }
 
     /** Returns whether members without the arbiter have crashed before the ring ever ran with it. */
@@ -177,19 +191,22 @@ final class RingInvariants {
     }
 
     private static void stoppedRingRestarts(History history, Checks checks) {
+        double seconds = RESTART * history.setup().slowness();
         for (Owned key : leased(history)) {
-            double forcedAt = history.events(RingWatch.ForcedLeaves.class).stream()
+            double[] times = history.events(RingWatch.ForcedLeaves.class).stream()
                     .filter(forced -> forced.fact().ring().equals(key.ring))
                     .mapToDouble(Event::at)
-                    .max()
-                    .orElse(History.NEVER);
-            double at = forcedAt + RESTART * history.setup().slowness();
-            if (history.isHealthy(forcedAt, at) && Quorums.tolerated(history, at) >= 0)
-                checks.require(
-                        Tenure.isHeld(key.tenures, at, owner -> true) || awaitsSeeds(history, checks, key.ring, at),
-                        at,
-                        key.resource,
-                        () -> key.resource + " still has no owner " + RingWatch.reasons(history, key.ring, at));
+                    .toArray();
+            for (int i = 0; i < times.length; i++) {
+                double at = times[i] + seconds;
+                boolean isLast = i + 1 == times.length || times[i + 1] > at;
+                if (isLast && history.isHealthy(times[i], at) && Quorums.tolerated(history, at) >= 0)
+                    checks.require(
+                            Tenure.isHeld(key.tenures, at, owner -> true) || awaitsSeeds(history, checks, key.ring, at),
+                            at,
+                            key.resource,
+                            () -> key.resource + " still has no owner " + RingWatch.reasons(history, key.ring, at));
+            }
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Records why an exclusive ring is unavailable, and restarts it as an operator would. */
@@ -25,17 +26,19 @@ final class RingWatch {
     private static final int ROUNDS = 8; // a reason names only the first few
 
     private final Map<Instance, String> reasons = new HashMap<>();
-    private final Map<Instance, Integer> rounds = new HashMap<>();
+    private final Map<Event<?>, Integer> rounds = new HashMap<>(); // by the arrival of an operator
 
     void sample(Instance instance, Ring ring) {
         String reason = ring.unavailableReason().orElse("");
         if (!reason.equals(Objects.toString(reasons.put(instance, reason), "")))
             instance.record(new Unavailable(ring.name(), reason));
         History history = instance.history();
-        if (reason.isEmpty()
-                || instance.pod().hasArbiter()
-                || history.events(Run.OperatorArrives.class).isEmpty()) return;
-        if (rounds.merge(instance, 1, Integer::sum) > ROUNDS) return;
+        if (reason.isEmpty() || instance.pod().hasArbiter()) return;
+        Optional<Event<Run.OperatorArrives>> arrival = history.events(Run.OperatorArrives.class).reversed().stream()
+                .filter(event -> event.instance() == instance)
+                .findFirst()
+                .filter(event -> history.isHealthy(event.at(), history.now()));
+        if (arrival.isEmpty() || rounds.merge(arrival.get(), 1, Integer::sum) > ROUNDS) return;
         List<String> dead = POD.matcher(reason)
                 .results()
                 .map(java.util.regex.MatchResult::group)
@@ -44,6 +47,10 @@ final class RingWatch {
                 .toList();
         dead.forEach(instance.node()::forceLeave);
         if (!dead.isEmpty()) instance.record(new ForcedLeaves(ring.name(), dead));
+    }
+
+    boolean isStopped(Instance instance) {
+        return !reasons.getOrDefault(instance, "").isEmpty();
     }
 
     /** Returns what the processes that ran at a time said last about a ring. */

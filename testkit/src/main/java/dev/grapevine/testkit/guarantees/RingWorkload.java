@@ -4,6 +4,7 @@ import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Setup.Option;
 import dev.grapevine.testkit.history.Workload;
 import java.util.List;
@@ -37,10 +38,24 @@ final class RingWorkload implements Workload {
         return ring + "/" + key;
     }
 
+    /** Returns the rings that the participants open. */
+    static List<String> rings(Setup setup) {
+        if (!setup.workloads().contains(NAME)) return List.of();
+        return setup.has(Option.ONE_RING) ? List.of(LEASED) : List.of(LEASED, OPEN, BATCH);
+    }
+
+    /** Returns those whose keys are asked for. */
+    static List<String> used(Instance instance) {
+        return rings(instance.history().setup()).stream()
+                .filter(ring -> !ring.equals(BATCH))
+                .toList();
+    }
+
     @Override
     public void start(Instance instance) {
         if (!instance.pod().isParticipant()) return;
-        for (String name : List.of(LEASED, OPEN, BATCH)) {
+        List<String> rings = rings(instance.history().setup());
+        for (String name : rings) {
             Ring ring = ring(instance, name);
             for (String key : KEYS)
                 claims.add(
@@ -52,6 +67,7 @@ final class RingWorkload implements Workload {
             ring.onAssigned(keys -> claims.sample(instance));
             ring.onRevoked(keys -> claims.sample(instance));
         }
+        if (!rings.contains(BATCH)) return;
         ring(instance, BATCH).onRevoked(lost -> {
             double seconds = Math.max(instance.remaining(Cause.SLOW_LISTENERS), 0.05);
             for (String key : KEYS)
@@ -69,7 +85,7 @@ final class RingWorkload implements Workload {
     @Override
     public void step(Instance instance) {
         if (instance.pod().isParticipant() && instance.random().nextInt(8) == 0)
-            view(instance, instance.pick(List.of(LEASED, OPEN)), instance.pick(KEYS));
+            view(instance, instance.pick(used(instance)), instance.pick(KEYS));
     }
 
     @Override
@@ -80,9 +96,14 @@ final class RingWorkload implements Workload {
     }
 
     @Override
+    public boolean isRecovering(Instance instance) {
+        return watch.isStopped(instance);
+    }
+
+    @Override
     public void beforeEnd(Instance instance) {
         if (instance.pod().isParticipant())
-            for (String ring : List.of(LEASED, OPEN)) for (String key : KEYS) view(instance, ring, key);
+            for (String ring : used(instance)) for (String key : KEYS) view(instance, ring, key);
     }
 
     private static void view(Instance instance, String name, String key) {

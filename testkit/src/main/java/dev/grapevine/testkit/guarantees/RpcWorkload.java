@@ -48,7 +48,7 @@ final class RpcWorkload implements Workload {
         });
         query(instance).onRequest(request -> request.respond(""));
         if (!hasRings(instance)) return;
-        for (String ring : List.of(RingWorkload.LEASED, RingWorkload.OPEN))
+        for (String ring : RingWorkload.used(instance))
             method(instance, ring).onRequest(request -> {
                 instance.record(new Handled(request.value()));
                 misbehave(instance);
@@ -98,14 +98,15 @@ final class RpcWorkload implements Workload {
             instance.record(new Flood(member));
             for (int i = 0; i < FLOOD_REQUESTS; i++) method(instance, "slow").request(member, "", seconds(TIMEOUT));
         } else if (hasRings(instance) && random.nextInt(3) == 0)
-            askOwner(instance, random.nextBoolean() ? RingWorkload.LEASED : RingWorkload.OPEN);
+            askOwner(instance, instance.pick(RingWorkload.used(instance)));
         else if (random.nextInt(20) == 0) ask(instance, member, random.nextInt(1, 4), false);
         else if (random.nextInt(20) == 0) {
             double since = history.now();
-            query(instance)
-                    .send("")
-                    .thenAccept(result -> instance.record(new Gathered(
-                            since, result.targets(), result.responses().size())));
+            for (int i = random.nextInt(4) == 0 ? 4 : 1; i > 0; i--)
+                query(instance)
+                        .send("")
+                        .thenAccept(result -> instance.record(new Gathered(
+                                since, result.targets(), result.responses().size())));
         } else for (int i = random.nextInt(3); i > 0; i--) ask(instance, member, 0, false);
     }
 

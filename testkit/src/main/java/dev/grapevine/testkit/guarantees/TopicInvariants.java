@@ -101,10 +101,9 @@ final class TopicInvariants {
             }
     }
 
-    /** Returns whether the subscriber had started cold, and had not met any other member yet. */
+    /** Returns whether the subscriber had not met any other member yet. It was ready, so it had started cold. */
     private static boolean wasAlone(History history, Instance subscriber, Event<Published> published) {
-        return ColdStarts.affected(history, published.at(), history.now())
-                && history.events(MemberWorkload.Joined.class).stream()
+        return history.events(MemberWorkload.Joined.class).stream()
                         .noneMatch(joined -> joined.instance() == subscriber && joined.at() <= published.at());
     }
 
@@ -147,11 +146,20 @@ final class TopicInvariants {
                 String message = published.fact().message();
                 checks.require(
                         arrivals.containsKey(new Arrival(newcomer, message, false))
-                                || isReportedLost(history, newcomer, published),
+                                || isReportedLost(history, newcomer, published)
+                                || excusesEviction(history, checks),
                         published.at(),
                         message,
                         () -> newcomer + " got neither " + message + " nor a loss event");
             }
+    }
+
+    /** Returns whether so much was published that a member's buffer may have been full. */
+    static boolean excusesEviction(History history, Checks checks) {
+        long bytes = history.calls(TopicWorkload.Publish.class).stream()
+                .mapToLong(publish -> publish.operation().bytes())
+                .sum();
+        return Excuse.EVICTED.applies(checks, bytes > history.setup().topicBufferBytes());
     }
 
     /** A forward jump of a wall clock looks like a suspend, so its node takes its messages to be that much older. */

@@ -92,7 +92,8 @@ final class TopicWorkload implements Workload {
     public void step(Instance instance) {
         History history = instance.history();
         RandomGenerator random = instance.random();
-        if (!hasBurst && history.setup().has(Option.BURSTS) && history.had(history.now() + 2, history.now() + 2)) {
+        boolean bursts = history.setup().has(Option.BURSTS) || history.setup().has(Option.SMALL_TOPIC_BUFFER);
+        if (!hasBurst && bursts && history.had(history.now() + 2, history.now() + 2)) {
             hasBurst = true; // while a fault lasts, more than a subscriber's queue holds
             for (int i = 0; i < 8; i++) publish(instance, BRIEF, 700_000);
         }

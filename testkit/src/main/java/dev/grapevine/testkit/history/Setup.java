@@ -41,6 +41,8 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         KUBERNETES,
         /** Seeds come from a table whose rows expire unless their members renew them. */
         DATABASE_SEEDS,
+        /** The seed provider only lists addresses, and says neither which pods are ready nor that it has all. */
+        PLAIN_LISTING,
         /** The cold start timeout is 90 s instead of 20 s. */
         LONG_COLD_START,
         /** Failed members are reaped within minutes. */
@@ -51,6 +53,8 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         ARBITER_REQUIRED,
         /** Rings expect three members, however many there are. */
         THREE_VOTERS,
+        /** The workload {@code rings} opens only its exclusive ring, which costs half as much. */
+        ONE_RING,
         /** Packets are encrypted with a shared key. */
         ENCRYPTION_KEY,
         /** Members use mutual TLS. */
@@ -85,6 +89,8 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         LARGE_VALUES,
         /** The state is too large for a heap of 64 MiB. */
         LARGE_STATE,
+        /** Topics retain at most 2 MiB. */
+        SMALL_TOPIC_BUFFER,
         /** Workloads make hundreds or thousands of calls at once. */
         BURSTS,
         /** Workloads make an eighth of their usual steps. */
@@ -132,6 +138,16 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
     /** Returns the members' {@link Grapevine.Builder#coldStartTimeout} in seconds. */
     public double coldStartTimeout() {
         return has(Option.LONG_COLD_START) ? 90 : 20;
+    }
+
+    /** Returns the members' {@link Grapevine.Builder#topicBufferBytes}. */
+    public long topicBufferBytes() {
+        return has(Option.SMALL_TOPIC_BUFFER) ? 2 << 20 : 32 << 20;
+    }
+
+    /** Returns whether a seed provider tells the members which pods are ready, and which are gone. */
+    public boolean hasFullListing() {
+        return hasSeedProvider() && !has(Option.PLAIN_LISTING);
     }
 
     /** Returns whether the members have a seed provider. */

@@ -30,6 +30,14 @@ public interface Workload {
     /** Records what a process shows. It is called twice a second on each one that is awake, and later less often. */
     default void sample(Instance instance) {}
 
+    /**
+     * Returns whether a process still lacks something that it must get eventually. The next faults then wait for as long as
+     * that may take, since they would hide that it never comes.
+     */
+    default boolean isRecovering(Instance instance) {
+        return false;
+    }
+
     /** Makes calls just before a process is killed or closed, when they are most likely to be lost. It must not block. */
     default void beforeEnd(Instance instance) {}
 
