@@ -274,6 +274,8 @@ final class LocalMember {
     private boolean sawOtherSideFail(Address sender) {
         long since = context.epochMillis(
                 context.nowNanos - PARTITION_WINDOW_INTERVALS * context.settings.probeIntervalNanos());
+        // Two members have nobody who could confirm, and nobody whom their flapping could disturb.
+        boolean hasThirdMember = context.table.live() + context.table.failed() > 2;
         for (int i = 0; i < context.table.size(); i++) {
             Member member = context.table.member(i);
             if (!member.isLive() && !member.address().equals(sender)) continue;
@@ -283,7 +285,7 @@ final class LocalMember {
                 if (evidence.status() != Status.FAILED) continue;
                 if (member.status() != Status.FAILED && evidence.atMillis() < since) continue;
                 boolean reportedBySelf = evidence.source().equals(context.selfName());
-                if (reportedBySelf && evidence.confirmers().isEmpty()) continue;
+                if (reportedBySelf && evidence.confirmers().isEmpty() && hasThirdMember) continue;
                 if (member.address().equals(sender)) return true;
                 if (member.isLive() && (reportedBySelf || evidence.confirmers().contains(context.selfName())))
                     return true;

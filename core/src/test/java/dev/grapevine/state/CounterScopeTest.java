@@ -13,6 +13,7 @@ import dev.grapevine.protocol.SmallScope;
 import dev.grapevine.protocol.SmallScope.Bounds;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,8 +25,14 @@ import org.junit.jupiter.api.Test;
 class CounterScopeTest {
     private static final List<Bounds> BOUNDS = TestRuns.scope(
             List.of(new Bounds(3, 2, 0), new Bounds(4, 1, 1)), List.of(new Bounds(12, 2, 1), new Bounds(4, 3, 0)));
+    private static final List<Integer> NODES = List.of(0, 1, 2);
     private static final String COUNTER = "counter";
     private static final String FOLD_AMONG_FAULTS = "a fold among the faults";
+
+    private enum Step {
+        FIRST_PARTITION,
+        SECOND_PARTITION
+    }
 
     @Test
     @Tag("slow")
@@ -44,6 +51,17 @@ class CounterScopeTest {
 
         assertThat(search.schedules()).isGreaterThan(250);
         assertThat(search.reached()).contains(FOLD_AMONG_FAULTS, CoverageProbe.COUNTER_WATERMARK_RAISED);
+    }
+
+    /** One member after another is cut off, while all add, some restart, and one may delete. The limits are the usual ones. */
+    @Test
+    @Tag("slow")
+    void aShiftingPartitionLosesNoChangeAndUndoesNoDelete() {
+        Explorer.Search search =
+                Explorer.explore(explorer -> new World(new ThreeReplicas(Limits.DEFAULT), 0).runShifting(explorer));
+
+        assertThat(search.schedules()).isGreaterThan(100);
+        assertThat(search.reached()).contains(CoverageProbe.COUNTER_FOLDED);
     }
 
     private static final class World {
@@ -80,6 +98,33 @@ class CounterScopeTest {
             scope.run(3 * SECOND); // the majority folds without a member that is cut off
             replicas.net.heal();
             scope.settle();
+            requireExactValues();
+        }
+
+        void runShifting(Explorer explorer) {
+            replicas.checkAlways(this::countsNothingTwice);
+            Step deleting = explorer.choose(List.of(Step.values()));
+            int deleter = explorer.choose(NODES);
+            int restarts = explorer.choose(List.of(0, 2));
+            for (Step step : Step.values()) {
+                int cutOff = explorer.choose(NODES);
+                replicas.net.partition(IntStream.of(ALL).map(node -> node == cutOff ? 1 : 0).toArray());
+                replicas.net.run(SECOND);
+                if (step == deleting) delete(deleter);
+                for (int round = 0; round <= (step == Step.SECOND_PARTITION ? restarts : 0); round++)
+                    for (int node : ALL) {
+                        if (round > 0) replicas.restart(node);
+                        replicas.net.run(SECOND);
+                        add(node);
+                    }
+                replicas.net.run(10 * SECOND);
+            }
+            replicas.net.heal();
+            replicas.net.run(35 * SECOND);
+            requireExactValues();
+        }
+
+        void requireExactValues() {
             for (int node : ALL) {
                 require(value(node) == value(0), node, "differs from n0");
                 require((value(node) & kept) == kept, node, "has lost a change");

@@ -19,11 +19,16 @@ import org.junit.jupiter.api.Test;
 class TopicScopeTest {
     private static final List<Bounds> BOUNDS =
             TestRuns.scope(List.of(new Bounds(4, 2, 1)), List.of(new Bounds(10, 2, 1), new Bounds(5, 3, 2)));
+    private static final List<Bounds> CATCH_UP_BOUNDS =
+            TestRuns.scope(List.of(new Bounds(4, 3, 2)), List.of(new Bounds(6, 3, 2)));
     private static final long MILLISECOND = 1_000_000;
     private static final int MESSAGES = 3;
     private static final int RETENTION_MILLIS = 10_000; // a gap that nobody can fill is reported when it expires
     private static final TopicSettings SETTINGS =
             new TopicSettings(2 * MILLISECOND, 32 << 20, 64 << 20, 86_400_000 * MILLISECOND, false);
+    private static final TopicSettings SMALL_BUFFER =
+            new TopicSettings(2 * MILLISECOND, 2 << 20, 64 << 20, 86_400_000 * MILLISECOND, false);
+    private static final byte[] LARGE = new byte[700_000];
     private static final String NEWCOMER_SERVED = "a newcomer gets a message of a publisher that has crashed";
 
     private enum Third {
@@ -34,7 +39,7 @@ class TopicScopeTest {
     @Test
     @Tag("slow")
     void eachMessageArrivesOnceAndInOrderOrIsReportedAsLost() {
-        Explorer.Search search = Explorer.explore(explorer -> new World(explorer).run());
+        Explorer.Search search = Explorer.explore(explorer -> new World(explorer, explorer.choose(List.of(Third.values())), SETTINGS).run());
 
         assertThat(search.schedules()).isGreaterThan(700);
         assertThat(search.reached())
@@ -45,20 +50,33 @@ class TopicScopeTest {
                         CoverageProbe.BATCHES_LOST);
     }
 
+    /** n1 has the messages of a publisher that has crashed, and its buffer may overflow while a newcomer fetches them. */
+    @Test
+    @Tag("slow")
+    void aNewcomerThatCatchesUpMissesNoMessageSilently() {
+        Explorer.Search search = Explorer.explore(
+                explorer -> new World(explorer, Third.N2_IS_A_NEWCOMER, SMALL_BUFFER).runCatchUp());
+
+        assertThat(search.schedules()).isGreaterThan(200);
+        assertThat(search.reached()).contains(CoverageProbe.BATCH_EVICTED_EARLY, CoverageProbe.BATCHES_LOST);
+    }
+
     private static final class World implements ProtocolNet.Observer<TopicMessage> {
         final Explorer explorer;
         final Guarantee guarantee;
         final boolean hasNewcomer;
-        final ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net = new ProtocolNet<>(
-                TopicMessage::decode, (self, random) -> new TopicProtocol(self.name(), self.generation(), SETTINGS), 1);
+        boolean hasOverflowed;
+        final ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net;
         // For each node, by sequence number.
         final List<BitSet> delivered = List.of(new BitSet(), new BitSet(), new BitSet());
         final List<BitSet> lost = List.of(new BitSet(), new BitSet(), new BitSet());
 
-        World(Explorer explorer) {
+        World(Explorer explorer, Third third, TopicSettings settings) {
             this.explorer = explorer;
             guarantee = explorer.choose(List.of(Guarantee.RELIABLE, Guarantee.FIFO));
-            hasNewcomer = explorer.choose(List.of(Third.values())) == Third.N2_IS_A_NEWCOMER;
+            hasNewcomer = third == Third.N2_IS_A_NEWCOMER;
+            net = new ProtocolNet<>(
+                    TopicMessage::decode, (self, random) -> new TopicProtocol(self.name(), self.generation(), settings), 1);
         }
 
         void run() {
@@ -75,6 +93,35 @@ class TopicScopeTest {
             for (int node = 0; node < net.size(); node++) if (net.isUp(node)) requireAccountedFor(node);
         }
 
+        void runCatchUp() {
+            var scope = new SmallScope<>(explorer, net);
+            net.observe(this);
+            net.add(2);
+            for (int i = 0; i <= MESSAGES; i++) {
+                scope.run(100 * MILLISECOND);
+                publish();
+            }
+            scope.run(100 * MILLISECOND);
+            net.crash(0);
+            net.add();
+            scope.runUntil(arrival -> arrival.message().get() instanceof TopicMessage.Payload);
+            scope.allow("overflows", this::overflow, 1);
+            scope.runWithFaults(explorer.choose(CATCH_UP_BOUNDS));
+            scope.settle();
+            if (hasOverflowed) delivered.get(1).clear(); // it cannot pass them on any more
+            requireAccountedFor(2);
+        }
+
+        /** The large messages reach nobody, which keeps the search fast. */
+        void overflow(int node) {
+            hasOverflowed = true;
+            net.network().packetFilter((from, to) -> false);
+            for (int i = 0; i < 3; i++)
+                net.submit(node, new TopicCommand.Publish("large", Guarantee.BEST_EFFORT, 1_000, LARGE));
+            net.run(0);
+            net.network().packetFilter((from, to) -> true);
+        }
+
         void publish() {
             if (net.isUp(0)) net.submit(0, new TopicCommand.Publish("topic", guarantee, RETENTION_MILLIS, new byte[1]));
         }
@@ -82,7 +129,7 @@ class TopicScopeTest {
         @Override
         public void published(int node, Event event) {
             if (event instanceof TopicEvent.Lost loss) lost.get(node).set((int) loss.first(), (int) loss.last() + 1);
-            if (event instanceof TopicEvent.Delivered batch)
+            if (event instanceof TopicEvent.Delivered batch && batch.topic().equals("topic"))
                 for (long sequence = batch.firstSequence(); sequence <= batch.lastSequence(); sequence++)
                     onDelivered(node, (int) sequence);
         }

@@ -19,6 +19,7 @@ class FlappingTest {
     @CsvSource({
         "5, 2, 4, 4, 10",
         "5, 2, 8, 4, 10",
+        "2, 1, 4, 20, 4",
         "5, 2, 8, 8, 10",
         "5, 2, 15, 5, 10",
         "7, 2, 15, 5, 4",
@@ -38,10 +39,10 @@ class FlappingTest {
                 sim.runFor(Duration.ofSeconds(onSeconds));
             }
             sim.runFor(Duration.ofSeconds(6));
-            Membership third = membership(sim.hosts().get(2));
+            Membership one = membership(sim.hosts().get(Math.min(2, nodes - 1)));
             for (Host host : sim.hosts()) {
                 assertThat(membership(host).liveMembers()).as("seed %d", seed).isEqualTo(nodes);
-                assertThat(membership(host).member("n2")).as("seed %d", seed).isEqualTo(third.self());
+                assertThat(membership(host).member(one.self().name())).as("seed %d", seed).isEqualTo(one.self());
             }
         }
     }

@@ -2,6 +2,7 @@ package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.coordination.RateLimit;
 import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Workload;
 import java.time.Duration;
 
@@ -34,8 +35,12 @@ final class RateLimitWorkload implements Workload {
 
     /** Each rollout changes the size of the first limiter's bucket. In some histories, the pods differ in it all the time. */
     static long burst(Instance instance) {
-        boolean podsDiffer = instance.history().setup().random("two limits").nextInt(4) == 0;
+        boolean podsDiffer = podsDiffer(instance.history().setup());
         return (instance.pod().revision() + (podsDiffer ? instance.pod().host() : 0)) % 2 == 1 ? LIMIT.burst() : 2 * LIMIT.burst();
+    }
+
+    static boolean podsDiffer(Setup setup) {
+        return setup.random("two limits").nextInt(4) == 0;
     }
 
     private static void ask(Instance instance, String limiter, RateLimit limit) {

@@ -109,6 +109,7 @@ final class TopicInvariants {
 
     private static void noSilentGaps(History history, Checks checks) {
         Map<Arrival, Double> arrivals = arrivals(history);
+        Set<Event<Published>> surviving = new HashSet<>(surviving(history, arrivals));
         Map<List<Object>, List<Event<Published>>> streams = new LinkedHashMap<>();
         for (Event<Published> published : Values.finalReads(history, Published.class))
             streams.computeIfAbsent(
@@ -122,6 +123,9 @@ final class TopicInvariants {
                         .toList();
                 for (Event<Published> published : stream.subList(got.indexOf(true) + 1, got.lastIndexOf(true) + 1)) {
                     String message = published.fact().message();
+                    // Until the next message expires, a member that has this one may return.
+                    if (!published.fact().topic().equals(TopicWorkload.BRIEF) && !surviving.contains(published))
+                        continue;
                     checks.require(
                             arrivals.containsKey(new Arrival(subscriber, message, false))
                                     || isReportedLost(history, subscriber, published),

@@ -112,7 +112,7 @@ final class TopicWorkload implements Workload {
     public void beforeEnd(Instance instance) {
         String topic = instance.pick(TOPICS);
         publish(instance, topic, instance.random().nextBoolean() ? 20_000 : 0);
-        publish(instance, topic, 0);
+        instance.after(0.001, () -> publish(instance, topic, 0)); // in a batch of its own, which may overtake
     }
 
     private static void publish(Instance instance, String name, int bytes) {
