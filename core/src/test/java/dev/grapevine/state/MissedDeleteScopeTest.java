@@ -38,10 +38,13 @@ class MissedDeleteScopeTest {
         World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.TOMBSTONES, 2))), Map.of());
         for (int key = 0; key < 6; key++) past.write(2, "k" + key, false);
         past.replicas.net.run(SECOND);
+        // Older than their deletes, which must win even when they are collected.
+        for (int key = 0; key < 3; key++) past.writeUnheard(0, "k" + key, false);
         past.replicas.net.crash(0);
+        past.replicas.net.run(SECOND);
         for (int key = 0; key < 3; key++) past.write(2, "k" + key, true); // one more than may wait for n0
         past.replicas.net.run(120 * SECOND);
-        assertThat(past.replicas.store(1).get(key("k0"))).as("collected").isNull();
+        assertThat(List.of("k0", "k1", "k2")).as("one is collected").anyMatch(name -> past.replicas.store(1).get(key(name)) == null);
 
         Explorer.Search search =
                 Explorer.explore(explorer -> new World(past.replicas.restartedCopy(), past.lastWrites).run(explorer));
@@ -89,8 +92,12 @@ class MissedDeleteScopeTest {
 
         void writeUnheard(int node, Unheard change) {
             boolean isDelete = change == Unheard.DELETES_AND_THE_PUSH_IS_LOST;
+            writeUnheard(node, isDelete ? "k5" : "k6", isDelete);
+        }
+
+        void writeUnheard(int node, String name, boolean isDelete) {
             replicas.net.network().packetFilter((from, to) -> false);
-            write(node, isDelete ? "k5" : "k6", isDelete);
+            write(node, name, isDelete);
             replicas.net.network().packetFilter((from, to) -> true);
         }
 

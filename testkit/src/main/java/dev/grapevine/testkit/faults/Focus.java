@@ -97,9 +97,9 @@ enum Focus {
         boolean hasLeases = this == START || this == QUORUM || this == ARBITER || this == COORDINATION;
         boolean hasData = this == STATE || this == READINESS;
         return switch (option) {
-            case ARBITER -> this == QUORUM ? 0 : this == ARBITER ? 0.65 : this == START ? 0.2 : 0.3;
-            case KUBERNETES -> this == ARBITER ? 0.6 : 0.35;
-            case PLAIN_LISTING -> this == ARBITER ? 0.45 : 0.15;
+            case ARBITER -> this == QUORUM ? 0 : this == ARBITER ? 0.6 : this == START ? 0.2 : 0.3;
+            case KUBERNETES -> this == ARBITER ? 0.7 : 0.35;
+            case PLAIN_LISTING -> this == ARBITER ? 0.5 : 0.15;
             case DATABASE_SEEDS -> hasData ? 0.45 : 0.25;
             case DISKS -> hasData ? 0.5 : 0.2;
             case EARLY_REAPING -> this == STATE || this == QUORUM ? 0.5 : 0.15;

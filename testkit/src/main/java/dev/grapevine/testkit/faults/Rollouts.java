@@ -65,28 +65,33 @@ final class Rollouts {
         Cluster cluster = fault.cluster;
         boolean isInPlace = fault.oneIn(cluster.setup.has(Option.DISKS) ? 2 : 4);
         int surge = isInPlace || fault.random.nextBoolean() ? 1 : fault.random.nextInt(1, 7);
-        double pause = fault.random.nextBoolean() ? 0 : Math.min(30, fault.seconds / Math.max(1, old.size()));
+        double minReadySeconds = fault.oneIn(3) ? 0 : fault.random.nextDouble(Math.min(12, 40.0 / Math.max(1, old.size())));
         for (int first = 0; first < old.size(); first += surge) {
             cluster.inParallel(
                     old.subList(first, Math.min(first + surge, old.size())),
-                    instance -> replace(fault, instance, isInPlace));
-            cluster.sleep(pause);
+                    instance -> replace(fault, instance, isInPlace, minReadySeconds));
         }
     }
 
     static Instance replace(Injection fault, Instance old, boolean isInPlace) {
+        return replace(fault, old, isInPlace, 0);
+    }
+
+    /** @param minReadySeconds how long the new pod must have been ready before the next old one stops */
+    private static Instance replace(Injection fault, Instance old, boolean isInPlace, double minReadySeconds) {
         Cluster cluster = fault.cluster;
         if (isInPlace)
-            return awaitReady(cluster, ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true));
+            return awaitReady(cluster, ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true), minReadySeconds);
         if (!cluster.claim(old)) return old;
-        Instance fresh = awaitReady(cluster, cluster.replace(old, fault.random));
+        Instance fresh = awaitReady(cluster, cluster.replace(old, fault.random), minReadySeconds);
         cluster.lastCalls(old, fault.random);
         cluster.stop(old);
         return fresh;
     }
 
-    private static Instance awaitReady(Cluster cluster, Instance fresh) {
+    private static Instance awaitReady(Cluster cluster, Instance fresh, double minReadySeconds) {
         cluster.await(() -> fresh.isReady() || !fresh.isRunning(), PROGRESS_DEADLINE);
+        cluster.sleep(minReadySeconds);
         return fresh;
     }
 
