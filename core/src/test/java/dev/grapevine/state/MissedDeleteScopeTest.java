@@ -38,13 +38,10 @@ class MissedDeleteScopeTest {
         World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.TOMBSTONES, 2))), Map.of());
         for (int key = 0; key < 6; key++) past.write(2, "k" + key, false);
         past.replicas.net.run(SECOND);
-        // Older than their deletes, which must win even when they are collected.
-        for (int key = 0; key < 3; key++) past.writeUnheard(0, "k" + key, false);
         past.replicas.net.crash(0);
-        past.replicas.net.run(SECOND);
         for (int key = 0; key < 3; key++) past.write(2, "k" + key, true); // one more than may wait for n0
         past.replicas.net.run(120 * SECOND);
-        assertThat(List.of("k0", "k1", "k2")).as("one is collected").anyMatch(name -> past.replicas.store(1).get(key(name)) == null);
+        assertThat(past.replicas.store(1).get(key("k0"))).as("collected").isNull();
 
         Explorer.Search search =
                 Explorer.explore(explorer -> new World(past.replicas.restartedCopy(), past.lastWrites).run(explorer));
@@ -52,6 +49,29 @@ class MissedDeleteScopeTest {
         assertThat(search.schedules()).isGreaterThan(300);
         assertThat(search.reached())
                 .contains(CoverageProbe.MISSED_DELETE_RECONCILED, CoverageProbe.RECONCILIATION_TIMED_OUT);
+    }
+
+    /** Only the others can tell that its write is older than the delete, so n0 may show it until it has heard from them. */
+    @Test
+    @Tag("slow")
+    void anUnheardWriteLosesToALaterDeleteThatWasCollected() {
+        World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.TOMBSTONES, 2))), Map.of());
+        for (int key = 0; key < 3; key++) past.writeUnheard(0, "k" + key, false);
+        past.replicas.net.crash(0);
+        past.replicas.net.run(SECOND);
+        for (int key = 0; key < 3; key++) past.write(2, "k" + key, true);
+        past.replicas.net.run(120 * SECOND);
+
+        Explorer.Search search = Explorer.explore(explorer -> {
+            World world = new World(past.replicas.restartedCopy(), past.lastWrites);
+            var scope = new SmallScope<>(explorer, world.replicas.net);
+            scope.runUntil(arrival -> arrival.message().get() instanceof StateMessage.Comparison);
+            scope.runWithFaults(new Bounds(TestRuns.size(6, 16), 1, 1));
+            scope.settle();
+            for (int node : ALL) world.hasWhatItClaims(node);
+        });
+
+        assertThat(search.reached()).contains(CoverageProbe.WRITE_LOST_TO_COLLECTED_DELETE);
     }
 
     private static StateKey key(String name) {

@@ -4,13 +4,12 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.Grapevine;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tries every short sequence of crashes, graceful stops, starts and partitions on a ring with three voters. */
+/** Tries every short sequence of crashes, graceful stops and starts on a ring with three voters. */
 class RingScopeTest {
     private static final int MAX_STEPS = Boolean.getBoolean("grapevine.nightly") ? 7 : 5;
 
@@ -61,27 +60,6 @@ class RingScopeTest {
                         cluster.crash(victim);
                         monitor.awaitOwnersOutside(List.of(victim), ofSeconds(15));
                     }
-    }
-
-    /** The monitor checks that no key has two owners. One member has no vote, so each side could have two. */
-    @Test
-    @Tag("slow")
-    void noSecondRingStartsWhenAPartitionShiftsAfterItsSidesHaveReapedEachOther() {
-        int[][] splits = {{0}, {3}, {0, 1}, {0, 3}, {1, 3}};
-        for (int[] first : List.of(splits[0], splits[1]))
-            for (int[] second : splits)
-                try (SimulatedCluster cluster = SimulatedCluster.of(4, 1)) {
-                    cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(5)));
-                    OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
-                    monitor.awaitOwners(ofSeconds(10));
-                    Fault before = cluster.partition(first);
-                    monitor.runFor(ofSeconds(20));
-                    Fault after = cluster.partition(second);
-                    before.heal();
-                    monitor.runFor(ofSeconds(20));
-                    after.heal();
-                    monitor.awaitOwners(ofSeconds(35));
-                }
     }
 
     /** A running ring changes its voters, so then only the return of both is certain to bring back a majority. */

@@ -3,6 +3,7 @@ package dev.grapevine.testkit.faults;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Setup.Option;
+import java.util.List;
 
 /** What a {@link Step} can do. Each kind undoes its damage in the end, unless it changes the size or the settings. */
 public enum FaultKind {
@@ -11,6 +12,8 @@ public enum FaultKind {
 
     PARTITION,
     SHIFTING_PARTITION,
+    PARTITION_WITH_CHURN,
+    PARTITION_ON_EVENT,
     ISOLATE_ALL,
     BRIDGE,
     ONE_WAY,
@@ -28,6 +31,7 @@ public enum FaultKind {
     CRASH_LOOP,
     MASS_CRASH,
     PAUSE,
+    PAUSE_ON_EVENT,
     SUSPEND,
     REPEATED_PAUSES,
     CLOCK_JUMP,
@@ -91,7 +95,9 @@ public enum FaultKind {
     /** Returns the seconds that this fault is added to its length, since it would not show sooner. */
     double incubation() {
         return switch (this) {
-            case SLOW_ARBITER, STUCK_PODS, SMALL_HEAP -> 75;
+            case SLOW_ARBITER, SMALL_HEAP -> 75;
+            case STUCK_PODS -> 90;
+            case PARTITION_WITH_CHURN, BAD_ROLLOUT -> 15;
             default -> 0;
         };
     }
@@ -102,6 +108,8 @@ public enum FaultKind {
             case SETTLE -> {}
             case PARTITION -> NetworkFaults.partition(fault, fault.someOf(fault.cluster.history.running()));
             case SHIFTING_PARTITION -> NetworkFaults.shiftPartition(fault);
+            case PARTITION_WITH_CHURN -> Rollouts.churnInPartition(fault);
+            case PARTITION_ON_EVENT -> Trigger.await(fault).ifPresent(victim -> NetworkFaults.partition(fault, List.of(victim)));
             case ISOLATE_ALL -> NetworkFaults.isolateAll(fault);
             case BRIDGE -> NetworkFaults.bridge(fault);
             case ONE_WAY -> NetworkFaults.oneWay(fault);
@@ -114,10 +122,11 @@ public enum FaultKind {
             case CRASH -> ProcessFaults.replace(fault, false);
             case STOP -> ProcessFaults.replace(fault, true);
             case RESTART -> ProcessFaults.restart(fault);
-            case CRASH_ON_EVENT -> ProcessFaults.crashOnEvent(fault);
+            case CRASH_ON_EVENT -> Trigger.await(fault).ifPresent(victim -> ProcessFaults.replaceAtOnce(fault, victim));
             case CRASH_LOOP -> ProcessFaults.crashLoop(fault);
             case MASS_CRASH -> ProcessFaults.crashSeveral(fault);
             case PAUSE -> ProcessFaults.pause(fault);
+            case PAUSE_ON_EVENT -> Trigger.await(fault).ifPresent(victim -> ProcessFaults.freeze(fault, victim, false));
             case SUSPEND -> ProcessFaults.suspend(fault);
             case REPEATED_PAUSES -> ProcessFaults.pauseRepeatedly(fault);
             case CLOCK_JUMP -> ClockFaults.jump(fault);
@@ -145,7 +154,7 @@ public enum FaultKind {
             case EXPIRED_CERTIFICATE -> ServiceFaults.expireCertificate(fault);
             case SLOW_LISTENERS -> ProcessFaults.misbehave(fault, Cause.SLOW_LISTENERS, "listeners block");
             case HANGING_CODE ->
-                ProcessFaults.misbehave(fault, Cause.HANGING_CODE, "handlers, jobs and lock holders hang");
+                ProcessFaults.hang(fault);
             case THROWING_CODE -> ProcessFaults.misbehave(fault, Cause.THROWING_CODE, "handlers and jobs throw");
             case ABANDONED_FUTURES -> ProcessFaults.misbehave(fault, Cause.ABANDONED_FUTURES, "futures are abandoned");
         }

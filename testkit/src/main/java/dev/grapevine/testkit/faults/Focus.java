@@ -11,15 +11,17 @@ import java.util.random.RandomGenerator;
  */
 enum Focus {
     /** One or two faults while the first members start. These histories are the shortest. */
-    START(22, "rings", "rings", "rings", "rings", "ledger"),
+    START(18, "rings", "rings", "rings", "rings", "ledger"),
     /** An exclusive ring that depends on a majority of its voters. */
-    QUORUM(14, "rings", "rings", "rings", "jobs"),
+    QUORUM(15, "rings", "rings", "rings", "jobs"),
     /** A ring that has an arbiter, or gets one. */
-    ARBITER(13, "rings", "rings", "locks", "jobs"),
+    ARBITER(14, "rings", "rings", "locks", "jobs"),
     /** What is built on leases, and the application's code and clocks. */
     COORDINATION(13, "jobs", "jobs", "locks", "rate-limits"),
     /** Replicated state, and what it forgets. */
-    STATE(19, "counters", "counters", "counters", "sessions", "sessions", "sessions", "expiry", "sets", "registers"),
+    STATE(16, "counters", "counters", "counters", "sessions", "sessions", "sessions", "sets", "registers"),
+    /** Values with a time to live, and the clocks that end them. */
+    EXPIRY(5, "expiry"),
     /** Newcomers, and the data that they must have. */
     READINESS(9, "ledger", "ledger", "ledger", "services", "sets"),
     /** Topics, RPC and the network. */
@@ -68,7 +70,7 @@ enum Focus {
     double longFaults() {
         return switch (this) {
             case START -> 0;
-            case STATE, QUORUM -> 0.3;
+            case STATE, QUORUM, EXPIRY -> 0.3;
             case ARBITER -> 0.12;
             default -> 0.08;
         };
@@ -85,7 +87,7 @@ enum Focus {
 
     /** Returns the probability that the first fault strikes before the cluster has settled. */
     double faultsAtStart() {
-        return this == START ? 1 : 0.2;
+        return this == START ? 1 : this == ARBITER ? 0.4 : 0.2;
     }
 
     /** Returns the most faults in a small cluster. */
@@ -95,16 +97,17 @@ enum Focus {
 
     double probability(Option option) {
         boolean hasLeases = this == START || this == QUORUM || this == ARBITER || this == COORDINATION;
-        boolean hasData = this == STATE || this == READINESS;
+        boolean hasData = this == STATE || this == READINESS || this == EXPIRY;
         return switch (option) {
             case ARBITER -> this == QUORUM ? 0 : this == ARBITER ? 0.6 : this == START ? 0.2 : 0.3;
             case KUBERNETES -> this == ARBITER ? 0.7 : 0.35;
             case PLAIN_LISTING -> this == ARBITER ? 0.5 : 0.15;
             case DATABASE_SEEDS -> hasData ? 0.45 : 0.25;
             case DISKS -> hasData ? 0.5 : 0.2;
-            case EARLY_REAPING -> this == STATE || this == QUORUM ? 0.5 : 0.15;
+            case EARLY_REAPING -> this == STATE || this == QUORUM ? 0.55 : 0.15;
             case NEW_ADDRESSES -> 0.5;
-            case LONG_COLD_START, ZONES, SHARED_MACHINES -> 0.3;
+            case LONG_COLD_START, ZONES -> 0.25;
+            case SHARED_MACHINES -> this == EXPIRY ? 0.7 : 0.3;
             case THREE_VOTERS -> this == QUORUM || this == START ? 0.8 : 0.4;
             case ONE_RING -> hasLeases ? 0.85 : 0.2;
             case LIGHT_LOAD -> hasLeases && this != COORDINATION ? 0.75 : 0.2;
@@ -140,13 +143,16 @@ enum Focus {
                 switch (kind) {
                     case CRASH_ON_EVENT -> 90;
                     case PARTITION -> 70;
+                    case PAUSE_ON_EVENT, PARTITION_ON_EVENT -> 15;
                     case CRASH, STOP, RESTART, MASS_CRASH, SCALE_OUT, PAUSE, SHIFTING_PARTITION, LOSS -> 8;
-                    case SLOW_ARBITER, STUCK_PODS -> 0; // they take minutes
+                    case SLOW_ARBITER, STUCK_PODS, PARTITION_WITH_CHURN -> 0; // they take minutes
                     default -> 1;
                 };
             case QUORUM ->
                 switch (kind) {
-                    case MASS_CRASH, SHIFTING_PARTITION -> 60;
+                    case SHIFTING_PARTITION -> 90;
+                    case MASS_CRASH -> 50;
+                    case PARTITION_WITH_CHURN, PARTITION_ON_EVENT, PAUSE_ON_EVENT, BAD_ROLLOUT -> 10;
                     case PARTITION, FULL_STOP, CRASH_ON_EVENT -> 20;
                     case CRASH, STOP, RESTART, SCALE_OUT, SCALE_IN, ROLLOUT, PAUSE, ISOLATE_ALL, CHANGE_SETTINGS -> 5;
                     default -> 1;
@@ -154,29 +160,39 @@ enum Focus {
             case ARBITER ->
                 switch (kind) {
                     case ADD_ARBITER -> 200;
-                    case PARTITION -> 30;
-                    case SLOW_ARBITER, STUCK_PODS, ARBITER_OUTAGE, CRASH, MASS_CRASH -> 15;
-                    case PAUSE, FULL_STOP, BAD_ROLLOUT, SHIFTING_PARTITION, CRASH_ON_EVENT, SCALE_IN -> 8;
+                    case PARTITION, SLOW_ARBITER, STUCK_PODS -> 35;
+                    case ARBITER_OUTAGE, CRASH, MASS_CRASH, BAD_ROLLOUT -> 20;
+                    case PAUSE, FULL_STOP, PARTITION_WITH_CHURN, PAUSE_ON_EVENT, SHIFTING_PARTITION, CRASH_ON_EVENT, SCALE_IN -> 8;
                     default -> 1;
                 };
             case COORDINATION ->
                 switch (kind) {
                     case PARTITION, CLOCK_JUMP, SHIFTING_PARTITION -> 30;
-                    case PAUSE, CHANGE_SETTINGS, ISOLATE_ALL, CRASH -> 18;
-                    case HANGING_CODE, THROWING_CODE, ABANDONED_FUTURES, ROLLOUT, FULL_STOP, CRASH_ON_EVENT -> 7;
+                    case PAUSE_ON_EVENT, CHANGE_SETTINGS, ISOLATE_ALL, CRASH -> 18;
+                    case HANGING_CODE, THROWING_CODE, ABANDONED_FUTURES, PAUSE -> 10;
+                    case ROLLOUT, FULL_STOP, CRASH_ON_EVENT, PARTITION_ON_EVENT -> 6;
                     default -> 1;
                 };
             case STATE ->
                 switch (kind) {
-                    case PARTITION, SHIFTING_PARTITION, CHURN -> 45;
-                    case CLOCK_JUMP, RESTART -> 22;
+                    case PARTITION_WITH_CHURN -> 70;
+                    case PARTITION, SHIFTING_PARTITION -> 35;
+                    case CLOCK_JUMP, RESTART, CHURN -> 18;
                     case CRASH_LOOP, MASS_CRASH, PAUSE, SCALE_OUT, SCALE_IN, ROLLOUT, REINSTALL, FULL_DISK -> 6;
+                    default -> 1;
+                };
+            case EXPIRY ->
+                switch (kind) {
+                    case CLOCK_JUMP -> 120;
+                    case PARTITION -> 40;
+                    case SUSPEND, PAUSE, RESTART, CLOCK_DRIFT, SHIFTING_PARTITION, PARTITION_WITH_CHURN -> 10;
                     default -> 1;
                 };
             case READINESS ->
                 switch (kind) {
-                    case SCALE_OUT, ROLLOUT, CRASH_ON_EVENT, PARTITION, NO_TCP -> 20;
-                    case CRASH, RESTART, MASS_CRASH, LOSS, SHIFTING_PARTITION, SCALE_IN, FULL_STOP, REINSTALL -> 8;
+                    case SCALE_OUT, ROLLOUT, CRASH_ON_EVENT, PARTITION, NO_TCP, REINSTALL -> 20;
+                    case CRASH, RESTART, MASS_CRASH, LOSS, SHIFTING_PARTITION, SCALE_IN, FULL_STOP -> 8;
+                    case PARTITION_ON_EVENT, PARTITION_WITH_CHURN -> 8;
                     default -> 1;
                 };
             case MESSAGES ->

@@ -64,12 +64,13 @@ final class NetworkFaults {
                     fault.lasting(stage == longest ? fault.seconds : fault.random.nextDouble(0.5, 15));
             List<Instance> running = fault.cluster.history.running();
             side.retainAll(running);
-            if (!side.isEmpty()) isolate(part.lasting(part.seconds + 0.001), side);
+            if (stage > longest && fault.oneIn(4)) isolateAll(part.lasting(part.seconds + 0.001));
+            else if (!side.isEmpty()) isolate(part.lasting(part.seconds + 0.001), side);
             fault.cluster.sleep(part.seconds);
             List<Instance> others = fault.cluster.history.running().stream()
                     .filter(instance -> !side.contains(instance))
                     .toList();
-            if (fault.random.nextBoolean()) side.clear();
+            if (fault.oneIn(3) || others.size() < 2) side.clear();
             side.addAll(fault.take(others, fault.oneIn(4) ? 2 : 1));
         }
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.faults;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Pod;
@@ -9,6 +10,9 @@ import java.util.List;
 
 /** What happens to a service on Kubernetes: autoscaling, drained and lost machines, zone outages and full stops. */
 final class PlatformFaults {
+    /** Longer than replicated state keeps what it has of ended processes in any case. */
+    private static final double LONG_HISTORY_SECONDS = 15 * 60;
+
     private PlatformFaults() {}
 
     /** Adds some members at once. Volumes may be old. The first may be cut off from its start, or during its sync. */
@@ -130,11 +134,19 @@ final class PlatformFaults {
 
     /** Installs the service anew, and overlooks one old volume, which returns after the step's duration. */
     static void reinstall(Injection fault) {
+        if (fault.cluster.setup.limits().containsKey(Limit.RETIRED_ORIGINS)) { // give the old volume a long history
+            Rollouts.churn(fault.lasting(30));
+            fault.cluster.sleep(LONG_HISTORY_SECONDS);
+        }
         List<Instance> old = fault.cluster.available();
         if (old.isEmpty()) return;
         old.forEach(fault.cluster::claim);
         fault.cluster.inParallel(old, fault.cluster::stop);
         for (Instance instance : old) fault.cluster.replace(instance, fault.random);
+        if (!fault.oneIn(4))
+            fault.cluster.await(
+                    () -> fault.cluster.history.running().stream().allMatch(Instance::isReady),
+                    2 * fault.cluster.setup.coldStartTimeout());
         fault.cluster.sleep(fault.seconds);
         fault.cluster.add(Cluster.Identity.of(fault.pick(old)), fault.cluster.revision, fault.random);
     }

@@ -1,20 +1,13 @@
 package dev.grapevine.testkit.faults;
 
-import dev.grapevine.testkit.history.Call;
 import dev.grapevine.testkit.history.Disturbance;
-import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.Instance;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Processes that crash, stop, restart or freeze, and application code that misbehaves. */
 final class ProcessFaults {
-    private static final double MAX_WAIT_SECONDS = 15;
-    private static final double LATELY_SECONDS = 3;
-    private static final Pattern NUMBERS_AND_LISTS = Pattern.compile("=\\[.*|\\d+");
+    /** Longer than anybody should wait before an alarm. */
+    private static final double LONG_HANG_SECONDS = 200;
 
     private ProcessFaults() {}
 
@@ -55,43 +48,12 @@ final class ProcessFaults {
         return fault.cluster.restart(victim, keepsDisk);
     }
 
-    /**
-     * Kills a process just as it has done something that it had not done lately, such as becoming ready or getting a lease.
-     * The windows after such moments are too short for a random time to hit.
-     */
-    static void crashOnEvent(Injection fault) {
-        Cluster cluster = fault.cluster;
-        Set<List<Object>> seen = new HashSet<>();
-        double start = cluster.history.now();
-        double armedAt = start + (fault.oneIn(4) ? 0 : fault.random.nextDouble(4));
-        int next = cluster.history.events().size();
-        while (next > 0 && cluster.history.events().get(next - 1).at() > start - LATELY_SECONDS) next--;
-        for (double left; (left = start + MAX_WAIT_SECONDS - cluster.history.now()) > 0.001; ) {
-            List<Event<?>> events = cluster.history.events();
-            int read = next;
-            cluster.await(() -> events.size() > read, left);
-            List<Instance> candidates = new ArrayList<>();
-            for (; next < events.size(); next++) {
-                Event<?> event = events.get(next);
-                if (seen.add(List.of(event.instance(), shape(event.fact()))) && event.at() > armedAt)
-                    candidates.add(event.instance());
-            }
-            candidates.retainAll(cluster.available());
-            if (candidates.isEmpty() || fault.oneIn(4)) continue;
-            Instance victim = fault.pick(candidates);
-            cluster.claim(victim);
-            cluster.kill(victim, fault.oneIn(3));
-            cluster.sleep(fault.seconds);
-            cluster.replace(victim, fault.random);
-            return;
-        }
-    }
-
-    /** Returns what facts of one sort have in common: their text without numbers. */
-    private static String shape(Object fact) {
-        return fact.getClass().getEnclosingClass() == Call.class
-                ? fact.getClass().getName()
-                : NUMBERS_AND_LISTS.matcher(fact.toString()).replaceAll("");
+    /** Kills a process without its last calls, and replaces it after the step's duration. */
+    static void replaceAtOnce(Injection fault, Instance victim) {
+        fault.cluster.claim(victim);
+        fault.cluster.kill(victim, fault.oneIn(3));
+        fault.cluster.sleep(fault.seconds);
+        fault.cluster.replace(victim, fault.random);
     }
 
     /** Restarts a member again and again, while the only witness of its first writes may be cut off. */
@@ -155,7 +117,7 @@ final class ProcessFaults {
         });
     }
 
-    private static void freeze(Injection fault, Instance victim, boolean stopsClock) {
+    static void freeze(Injection fault, Instance victim, boolean stopsClock) {
         fault.cluster.freeze(victim, stopsClock, fault.seconds);
         fault.cluster.platform.expireRows(Topology.hosts(List.of(victim)), fault.seconds);
     }
@@ -169,6 +131,13 @@ final class ProcessFaults {
                 fault.cluster.sleep(seconds + fault.random.nextDouble(0.1, longest));
             }
         });
+    }
+
+    static void hang(Injection fault) {
+        misbehave(
+                fault.oneIn(3) ? fault.lasting(fault.seconds + LONG_HANG_SECONDS) : fault,
+                Disturbance.Cause.HANGING_CODE,
+                "handlers, jobs and lock holders hang");
     }
 
     /** The workloads ask whether their process is affected. */

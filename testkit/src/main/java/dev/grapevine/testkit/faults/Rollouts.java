@@ -97,13 +97,28 @@ final class Rollouts {
 
     /** Replaces one pod again and again, so that many processes start and end while other faults last. */
     static void churn(Injection fault) {
-        fault.victim().ifPresent(victim -> {
+        fault.victim().ifPresent(victim -> churn(fault, victim));
+    }
+
+    /** Restarts or replaces pods on one side of a partition, or on both, for as long as it lasts. */
+    static void churnInPartition(Injection fault) {
+        List<Instance> side = fault.someOf(fault.cluster.available());
+        List<Instance> others = new ArrayList<>(fault.cluster.available());
+        others.removeAll(side);
+        NetworkFaults.partition(fault, side);
+        fault.cluster.sleep(fault.random.nextDouble(0.3) * fault.seconds);
+        List<Instance> victims = new ArrayList<>(fault.take(others, fault.oneIn(6) ? 0 : 1));
+        if (victims.isEmpty() || fault.oneIn(4)) victims.addAll(fault.take(side, 1));
+        victims.retainAll(fault.cluster.available());
+        fault.cluster.inParallel(victims, victim -> churn(fault.lasting(0.7 * fault.seconds), victim));
+    }
+
+    private static void churn(Injection fault, Instance victim) {
             double pause = Math.max(fault.between(0.5, 6), fault.seconds / MAX_CHURN);
             boolean isInPlace = fault.random.nextBoolean();
             double end = fault.cluster.history.now() + Math.max(10, fault.seconds);
             for (Instance current = victim; fault.cluster.history.now() < end; fault.cluster.sleep(pause))
                 current = replace(fault, current, isInPlace);
-        });
     }
 
     static void rollOutDefect(Injection fault) {
@@ -118,6 +133,8 @@ final class Rollouts {
         Cluster cluster = fault.cluster;
         Instance bad = cluster.add(cluster.newIdentity(true), cluster.revision.with(defect), fault.random);
         cluster.claim(bad);
+        if (defect == Revision.Defect.OTHER_ARBITER) // which does no harm until then
+        cluster.after(fault.random.nextDouble(5), () -> NetworkFaults.isolate(fault, List.of(bad)));
         Cause cause = switch (defect) {
             case WRONG_KEY -> Cause.CREDENTIALS;
             case BLOCKED_PORT -> Cause.PARTITION;

@@ -223,7 +223,7 @@ public record Swarm(
         double share = logUniform(random, 0.03, 0.6);
         for (Limit limit : Limit.values()) {
             RandomGenerator own = seeded.random(limit.name());
-            if (own.nextDouble() < (limit.effect() == Limit.Effect.FORGETS ? 0.5 : share))
+            if (own.nextDouble() < (limit.effect() == Limit.Effect.FORGETS ? 0.55 : share))
                 limits.put(limit, Math.min(limit.defaultValue(), limit.smallest() + own.nextInt(2)));
         }
         return limits;

@@ -46,8 +46,9 @@ final class ColdStarts {
                 .toList();
         if (peers.stream().anyMatch(peer -> peer.readyAt() < at)) return false;
         double since = peers.stream().mapToDouble(Instance::startedAt).reduce(self.startedAt(), Math::min);
+        boolean knowsReadyPods = history.setup().hasFullListing() && !history.had(since, at, Cause.SEEDS_OUTAGE);
         return history.had(since, at, Cause.UNLISTED_PODS)
-                || !history.setup().hasFullListing()
+                || !knowsReadyPods
                         && at - since >= CLOCK_RATE * history.setup().coldStartTimeout();
     }
 

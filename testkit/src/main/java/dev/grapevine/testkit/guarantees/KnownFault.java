@@ -44,7 +44,7 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
                                     + LockInvariants.WATCHED * history.setup().slowness())),
             new KnownFault("added-arbiter-splits-ring", EXCLUSION, KnownFault::wasArbiterHalfAdded),
             new KnownFault("other-arbiter-splits-ring", EXCLUSION, recently(Cause.MISCONFIGURATION)),
-            new KnownFault("wrong-size-stops-ring", Set.of("arbiter-restores-owners"), during(Cause.MISCONFIGURATION)),
+            new KnownFault("wrong-size-stops-ring", Set.of("newcomers-stop-nothing"), during(Cause.MISCONFIGURATION)),
             new KnownFault(
                     "new-epoch-repeats-occurrence", Set.of("occurrence-starts-once"), KnownFault::wasSeparatedRecently),
             new KnownFault(

@@ -43,6 +43,7 @@ final class RingInvariants {
             new Invariant("every-key-owned", RingInvariants::everyKeyOwned),
             new Invariant("stopped-ring-restarts", RingInvariants::stoppedRingRestarts),
             new Invariant("arbiter-restores-owners", RingInvariants::arbiterRestoresOwners),
+            new Invariant("newcomers-stop-nothing", RingInvariants::newcomersStopNothing),
             Timed.invariant("arbiter-picks-a-side", RingInvariants::arbiterPicksASide),
             Timed.invariant("arbiter-outage-costs-nothing", RingInvariants::arbiterOutageCostsNothing),
             new Invariant("unjoined-owns-nothing", RingInvariants::unjoinedOwnsNothing),
@@ -213,9 +214,9 @@ final class RingInvariants {
     /** Looks at each period without an owner for a minute in which nothing changed, and only harmless faults lasted. */
     private static void arbiterRestoresOwners(History history, Checks checks) {
         double limit = TAKEOVER * history.setup().slowness();
-        double[] changes = history.disturbances().stream()
+        double[] changes = DoubleStream.concat(history.disturbances().stream()
                 .filter(disturbance -> !HARMLESS.contains(disturbance.cause()))
-                .mapToDouble(Disturbance::to)
+                .mapToDouble(Disturbance::to), history.instances().stream().mapToDouble(Instance::readyAt))
                 .sorted()
                 .toArray();
         for (Owned key : leased(history))
@@ -244,6 +245,28 @@ final class RingInvariants {
                         .allMatch(disturbance -> HARMLESS.contains(disturbance.cause()))
                 && Quorums.participants(history, to).stream()
                         .anyMatch(instance -> instance.readyAt() <= from + History.SETTLING);
+    }
+
+    private static void newcomersStopNothing(History history, Checks checks) {
+        double seconds = RESTART * history.setup().slowness();
+        List<Owned> keys = leased(history);
+        for (Disturbance start : history.disturbances(Cause.START)) {
+            double from = start.from();
+            double at = from + seconds;
+            if (!history.isHealthy(from, from)
+                    || at > history.now()
+                    || !history.disturbances(from, at).stream()
+                            .allMatch(other -> other.cause() == Cause.START || other.cause() == Cause.MISCONFIGURATION))
+                continue;
+            for (Owned key : keys)
+                if (Tenure.isHeld(key.tenures, from - 1e-6, owner -> true))
+                    checks.require(
+                            Tenure.gaps(key.tenures, history.now()).stream()
+                                    .noneMatch(gap -> gap.from() < from + seconds / 2 && gap.to() >= at),
+                            at,
+                            key.resource,
+                            () -> key.resource + " has no owner " + RingWatch.reasons(history, key.ring, at));
+        }
     }
 
     private static void arbiterPicksASide(History history, Checks checks) {
