@@ -217,6 +217,20 @@ class RpcOverloadTest {
     }
 
     @Test
+    void nothingIsShedAfterOneRequestHasHungForMinutes() {
+        int[] calls = {0};
+        method(2).onRequest(1, request -> {
+            cluster.runFor(Duration.ofMillis(++calls[0] == 20 ? 200_000 : 1));
+            request.respond("");
+        });
+        offer(1, 222, i -> plain(0));
+
+        offer(5, 4, i -> CompletableFuture.allOf(plain(0), plain(0)));
+
+        assertThat(outcomes).containsOnlyKeys("OK");
+    }
+
+    @Test
     void onlyABusyChannelUsesTcp() {
         method(2).onRequest(request -> request.respond(""));
         LongSupplier tcpBytes = () -> cluster.node(0).metrics().getOrDefault("tcp_bytes_out", 0L);

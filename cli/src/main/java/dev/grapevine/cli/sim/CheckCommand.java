@@ -62,7 +62,7 @@ public final class CheckCommand extends ReportingCommand {
     @Option(
             names = "--faults",
             paramLabel = "N",
-            description = "Faults in each history (default: 1 to 12, by the seed).")
+            description = "Faults in each history (default: 1 to 9, by the seed).")
     private @Nullable Integer faults;
 
     @Option(
@@ -110,6 +110,7 @@ public final class CheckCommand extends ReportingCommand {
         if (listsParts) {
             Page page = new Page("The parts of a history");
             checker.parts().forEach((sort, names) -> page.text(sort + ": " + String.join(", ", names)));
+            page.text("docs/reference/checker-parts.md says what each of them is.");
             return output.show(checker.parts(), page, true);
         }
         if (listsEvents && plan == null)

@@ -60,7 +60,8 @@ final class ConcurrencyLimit {
     void record(long serviceNanos, long requestTimeoutNanos, int concurrency, boolean wasAlone) {
         samples = Math.min(samples + 1, AVERAGED_REQUESTS);
         meanConcurrency += (concurrency - meanConcurrency) / samples;
-        meanServiceNanos += (serviceNanos - meanServiceNanos) / samples;
+        // One request that has hung for minutes must not make the handler look slow for the next hundred.
+        meanServiceNanos += (Math.min(serviceNanos, 2.0 * requestTimeoutNanos) - meanServiceNanos) / samples;
         if (!isAdaptive) return;
 
         timeoutNanos = Math.max((double) requestTimeoutNanos, timeoutNanos - timeoutNanos / AVERAGED_REQUESTS);

@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
 public final class Checker {
     private static final int MAX_FAULTS = 100_000;
     private static final int DEFAULT_HISTORIES = 100;
+    private static final String UNREPEATABLE = " (The plan does not repeat this. Take randomness and time only from the"
+            + " Instance, and share no state between histories.)";
 
     /** Is told how a search proceeds. Several threads may call it at once. */
     public interface Listener {
@@ -178,7 +180,7 @@ public final class Checker {
     }
 
     /**
-     * Sets the number of faults in each history. By default it is 1 to 12.
+     * Sets the number of faults in each history. By default it is 1 to 9.
      *
      * @throws IllegalArgumentException unless it is {@code 1..100000}
      */
@@ -328,6 +330,9 @@ public final class Checker {
 
     private Failure shrink(Runner runner, Totals.Found found) {
         if (!shrinks) return found.evaluation().toFailure(found.finding());
+        Optional<Evaluation> again = runner.run(found.evaluation().plan(), isCancelled);
+        if (again.isPresent() && again.get().find(found.finding()).isEmpty())
+            return found.evaluation().toFailure(found.finding(), UNREPEATABLE);
         listener.onShrinking(
                 found.finding().invariant(), found.evaluation().plan().toString());
         return new PlanShrinker(plan -> runner.run(plan, isCancelled), found.evaluation(), found.finding()).shrink();

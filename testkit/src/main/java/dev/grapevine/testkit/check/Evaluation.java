@@ -67,11 +67,15 @@ record Evaluation(Plan plan, History history, List<String> applied, Set<String> 
     }
 
     Failure toFailure(Finding finding) {
+        return toFailure(finding, "");
+    }
+
+    Failure toFailure(Finding finding, String remark) {
         Checks.Violation violation = finding.violation;
         return new Failure(
                 finding.invariant,
                 finding.knownFault,
-                violation.message(),
+                violation.message() + remark,
                 violation.at(),
                 plan.toString(),
                 Timeline.of(history, violation));

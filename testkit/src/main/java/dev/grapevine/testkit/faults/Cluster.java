@@ -85,7 +85,7 @@ final class Cluster implements AutoCloseable {
     private final Map<Integer, Instance> latest = new TreeMap<>(); // by host
     private final BitSet reserved = new BitSet(); // hosts on which a pod will restart
     private final Set<Instance> claimed = new HashSet<>();
-    private final @Nullable ForeignPods foreignPods;
+    private final @Nullable AddressReuse addressReuse;
     private @Nullable Pod booting;
     private Revision.Defect bootingDefect = Revision.Defect.NONE;
     private int numbers;
@@ -111,7 +111,7 @@ final class Cluster implements AutoCloseable {
         simulated.settings(this::builder);
         if (setup.has(Option.IPV6)) simulated.ipStacks(topology::stack);
         if (setup.has(Option.DISKS)) simulated.simulateDisks();
-        if (setup.has(Option.FOREIGN_PODS)) simulated.seedsByName();
+        if (setup.has(Option.ADDRESS_REUSE)) simulated.seedsByName();
         if (setup.has(Option.QUIET_NIGHTS)) simulated.messageHistory(Run.MESSAGE_HISTORY);
         if (setup.hasSeedProvider()) simulated.seedProvider(platform);
         if (!setup.limits().isEmpty()) simulated.shrinkLimits(setup.limits());
@@ -119,7 +119,7 @@ final class Cluster implements AutoCloseable {
         simulated.crash(0);
         network().link(NetworkFaults.usualLink(setup));
         indexes.put(0, 0);
-        foreignPods = setup.has(Option.FOREIGN_PODS) ? new ForeignPods(history, simulated, topology.stack(0)) : null;
+        addressReuse = setup.has(Option.ADDRESS_REUSE) ? new AddressReuse(history, simulated, topology.stack(0)) : null;
     }
 
     /** Starts the first members from nothing. */
@@ -188,7 +188,7 @@ final class Cluster implements AutoCloseable {
         reserved.set(host);
         Integer index = indexes.get(host);
         Instance before = latest.get(host);
-        boolean isReused = foreignPods != null && before != null && foreignPods.takeAddressOf(before, index(before));
+        boolean isReused = addressReuse != null && before != null && addressReuse.takeAddressOf(before, index(before));
         Pod pod = new Pod(
                 identity.name,
                 host,
@@ -203,7 +203,7 @@ final class Cluster implements AutoCloseable {
         reserved.clear(host);
         publishAddresses();
         Instance started = history.instances().getLast();
-        if (isReused) started.record(new ForeignPods.AddressReused());
+        if (isReused) started.record(new AddressReuse.AddressReused());
         return started;
     }
 

@@ -9,14 +9,15 @@ import dev.grapevine.testkit.history.Setup.Option;
  * A second process with the name of a running member, on another host. It must stay out and leave no trace, so it is
  * neither a process of the history nor a disturbance.
  */
-final class DuplicateName {
+public final class DuplicateName {
     private static final double MAX_SECONDS = 120;
     private static final double POLL_INTERVAL = 0.1;
 
     /** A second process starts with this one's name. */
     record ImpostorStarted() {}
 
-    record ImpostorStopped() {}
+    /** That second process has ended. */
+    public record ImpostorStopped() {}
 
     private DuplicateName() {}
 

@@ -97,7 +97,8 @@ public enum FaultKind {
         return switch (this) {
             case SLOW_ARBITER, SMALL_HEAP -> 75;
             case STUCK_PODS -> 90;
-            case PARTITION_WITH_CHURN, BAD_ROLLOUT -> 15;
+            case PARTITION_WITH_CHURN -> 35;
+            case BAD_ROLLOUT -> 15;
             default -> 0;
         };
     }

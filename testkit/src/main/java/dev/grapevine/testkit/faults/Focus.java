@@ -62,7 +62,7 @@ enum Focus {
             case START -> new int[] {4, 14, 54, 24, 3, 1};
             case QUORUM -> new int[] {2, 6, 46, 40, 5, 1};
             case ARBITER, COORDINATION -> new int[] {24, 38, 34, 2, 1, 1};
-            default -> new int[] {17, 26, 48, 5, 2, 2};
+            default -> new int[] {14, 24, 54, 5, 1, 2};
         };
     }
 
@@ -115,14 +115,14 @@ enum Focus {
             case AGED -> this == STATE ? 0.25 : this == START ? 0 : 0.04;
             case STAGGERED_START -> this == START ? 0.6 : 0.15;
             case REORDERING -> hasLeases ? 0.08 : 0.25;
-            case FOREIGN_PODS -> 0.15;
+            case ADDRESS_REUSE -> 0.15;
             case BYSTANDERS, CUSTOM_TIMES, CUSTOM_GOSSIP, ARBITER_REQUIRED -> 0.1;
             case ENDLESS_LOAD -> hasLeases ? 0.03 : 0.12;
             case IPV6, TLS, ENCRYPTION_KEY, DISCONNECTED_PAIR -> this == MESSAGES ? 0.2 : 0.04;
             case TCP_ONLY, UDP_DROPPED, SMALL_MTU, SIDECARS, PORT_MAPPINGS, BURSTS, TCP_DROPPED, TCP_REJECTED ->
                 this == MESSAGES ? 0.12 : 0.02;
             case SMALL_TOPIC_BUFFER -> this == MESSAGES ? 0.3 : 0;
-            case LARGE_STATE -> this == STATE ? 0.025 : 0;
+            case LARGE_STATE -> this == STATE ? 0.035 : 0;
             case QUIET_NIGHTS -> this == START ? 0 : 0.004;
             case REAL_PROCESSES -> 0;
         };
@@ -160,7 +160,8 @@ enum Focus {
             case ARBITER ->
                 switch (kind) {
                     case ADD_ARBITER -> 200;
-                    case PARTITION, SLOW_ARBITER, STUCK_PODS -> 35;
+                    case SLOW_ARBITER -> 60;
+                    case PARTITION, STUCK_PODS -> 30;
                     case ARBITER_OUTAGE, CRASH, MASS_CRASH, BAD_ROLLOUT -> 20;
                     case PAUSE, FULL_STOP, PARTITION_WITH_CHURN, PAUSE_ON_EVENT, SHIFTING_PARTITION, CRASH_ON_EVENT, SCALE_IN -> 8;
                     default -> 1;

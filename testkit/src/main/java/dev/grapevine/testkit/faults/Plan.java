@@ -62,7 +62,7 @@ public record Plan(Setup setup, List<Step> steps) {
         Set<Option> options = EnumSet.noneOf(Option.class);
         Map<Limit, Integer> limits = new EnumMap<>(Limit.class);
         List<Step> steps = new ArrayList<>();
-        for (String word : text.strip().split("\\s+", -1)) {
+        for (String word : text.strip().replaceAll(",\\s+", ",").split("\\s+", -1)) {
             Matcher step = STEP.matcher(word);
             Matcher number = NUMBER.matcher(word);
             if (workloads.contains(word)) used.add(word);

@@ -10,8 +10,8 @@ import java.util.List;
 
 /** What happens to a service on Kubernetes: autoscaling, drained and lost machines, zone outages and full stops. */
 final class PlatformFaults {
-    /** Longer than replicated state keeps what it has of ended processes in any case. */
-    private static final double LONG_HISTORY_SECONDS = 15 * 60;
+    /** Longer than a member that has left stays listed. */
+    private static final double RETIREMENT_SECONDS = 12 * 60;
 
     private PlatformFaults() {}
 
@@ -134,10 +134,8 @@ final class PlatformFaults {
 
     /** Installs the service anew, and overlooks one old volume, which returns after the step's duration. */
     static void reinstall(Injection fault) {
-        if (fault.cluster.setup.limits().containsKey(Limit.RETIRED_ORIGINS)) { // give the old volume a long history
-            Rollouts.churn(fault.lasting(30));
-            fault.cluster.sleep(LONG_HISTORY_SECONDS);
-        }
+        boolean hasLongHistory = fault.cluster.setup.limits().containsKey(Limit.RETIRED_ORIGINS);
+        if (hasLongHistory) age(fault, 30);
         List<Instance> old = fault.cluster.available();
         if (old.isEmpty()) return;
         old.forEach(fault.cluster::claim);
@@ -147,8 +145,16 @@ final class PlatformFaults {
             fault.cluster.await(
                     () -> fault.cluster.history.running().stream().allMatch(Instance::isReady),
                     2 * fault.cluster.setup.coldStartTimeout());
+        if (hasLongHistory) age(fault, 0);
         fault.cluster.sleep(fault.seconds);
         fault.cluster.add(Cluster.Identity.of(fault.pick(old)), fault.cluster.revision, fault.random);
+    }
+
+    /** Replaces all pods, one of them again and again for so many seconds, and waits until the others have retired them. */
+    private static void age(Injection fault, double seconds) {
+        Rollouts.roll(fault);
+        if (seconds > 0) Rollouts.churn(fault.lasting(seconds));
+        fault.cluster.sleep(RETIREMENT_SECONDS);
     }
 
     private static List<Instance> on(Injection fault, BitSet hosts) {

@@ -106,15 +106,15 @@ final class Rollouts {
         List<Instance> others = new ArrayList<>(fault.cluster.available());
         others.removeAll(side);
         NetworkFaults.partition(fault, side);
-        fault.cluster.sleep(fault.random.nextDouble(0.3) * fault.seconds);
+        fault.cluster.sleep(fault.random.nextDouble(Math.min(8, 0.3 * fault.seconds)));
         List<Instance> victims = new ArrayList<>(fault.take(others, fault.oneIn(6) ? 0 : 1));
         if (victims.isEmpty() || fault.oneIn(4)) victims.addAll(fault.take(side, 1));
         victims.retainAll(fault.cluster.available());
-        fault.cluster.inParallel(victims, victim -> churn(fault.lasting(0.7 * fault.seconds), victim));
+        fault.cluster.inParallel(victims, victim -> churn(fault.lasting(0.8 * fault.seconds), victim));
     }
 
     private static void churn(Injection fault, Instance victim) {
-            double pause = Math.max(fault.between(0.5, 6), fault.seconds / MAX_CHURN);
+            double pause = Math.max(fault.between(0.5, 4), fault.seconds / MAX_CHURN);
             boolean isInPlace = fault.random.nextBoolean();
             double end = fault.cluster.history.now() + Math.max(10, fault.seconds);
             for (Instance current = victim; fault.cluster.history.now() < end; fault.cluster.sleep(pause))

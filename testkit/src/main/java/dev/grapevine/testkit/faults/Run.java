@@ -39,6 +39,7 @@ public final class Run {
     private static final double STEP_INTERVAL = 0.25;
     private static final double SAMPLE_INTERVAL = 0.5;
     private static final double LAST_LOAD = 4;
+    private static final double UNNOTICED = 0.05;
 
     /** After so long, an operator looks at members that are not ready. */
     private static final double OPERATOR_DELAY = 100;
@@ -129,6 +130,8 @@ public final class Run {
         if (step.after() > 0) cluster.sleep(step.after());
         Injection fault = new Injection(cluster, plan.setup().random("step " + step.variant()), step.seconds());
         cluster.inBackground(() -> step.kind().inject(fault));
+        // What is done before anybody has noticed a fault is the most at risk.
+        cluster.after(UNNOTICED, () -> history.running().forEach(instance -> stepAll(instance, 2)));
     }
 
     /** Waits until all faults have ended and the cluster is healthy, or should have been. */

@@ -25,7 +25,7 @@ final class ServiceFaults {
     private ServiceFaults() {}
 
     static void slowArbiter(Injection fault) {
-        double write = fault.random.nextDouble(MAX_CALL_SECONDS);
+        double write = MAX_CALL_SECONDS * Math.sqrt(fault.random.nextDouble()); // mostly seconds
         double read = fault.random.nextBoolean() ? 0.002 : fault.random.nextDouble(write + 0.001);
         fault.cluster.platform.arbiter.add(trouble(fault, Topology.all(), RemoteService.Mode.SLOW, read, write));
         fault.cluster.begin(

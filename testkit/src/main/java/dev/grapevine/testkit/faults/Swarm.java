@@ -195,13 +195,13 @@ public record Swarm(
         excludes.accept(
                 Option.QUIET_NIGHTS,
                 List.of(Option.PLAIN_LISTING, Option.ENDLESS_LOAD, Option.LARGE_STATE, Option.LARGE_VALUES, Option.BURSTS));
-        excludes.accept(Option.KUBERNETES, List.of(Option.DATABASE_SEEDS, Option.FOREIGN_PODS));
-        excludes.accept(Option.DATABASE_SEEDS, List.of(Option.FOREIGN_PODS));
+        excludes.accept(Option.KUBERNETES, List.of(Option.DATABASE_SEEDS, Option.ADDRESS_REUSE));
+        excludes.accept(Option.DATABASE_SEEDS, List.of(Option.ADDRESS_REUSE));
         excludes.accept(
                 Option.TLS,
                 List.of(
                         Option.ENCRYPTION_KEY,
-                        Option.FOREIGN_PODS,
+                        Option.ADDRESS_REUSE,
                         Option.TCP_DROPPED,
                         Option.TCP_REJECTED,
                         Option.DISCONNECTED_PAIR));
@@ -224,7 +224,7 @@ public record Swarm(
         for (Limit limit : Limit.values()) {
             RandomGenerator own = seeded.random(limit.name());
             if (own.nextDouble() < (limit.effect() == Limit.Effect.FORGETS ? 0.55 : share))
-                limits.put(limit, Math.min(limit.defaultValue(), limit.smallest() + own.nextInt(2)));
+                limits.put(limit, Math.min(limit.defaultValue(), limit.smallest() + own.nextInt(4) / 3));
         }
         return limits;
     }

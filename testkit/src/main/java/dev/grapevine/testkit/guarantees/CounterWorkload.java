@@ -68,7 +68,7 @@ final class CounterWorkload implements Workload {
     @Override
     public void step(Instance instance) {
         switch (instance.random().nextInt(12)) {
-            case 0, 1 ->
+            case 0, 1, 11 ->
                 instance.call(
                         new Count(TOTAL, 1), () -> counter(instance, TOTAL).add(1));
             case 2 -> count(instance, "up", 1);

@@ -150,6 +150,8 @@ final class ExpiryInvariants {
             Write write = writes.get(shown.fact().value());
             if (write == null || write.put().ttlMillis() == 0) continue;
             boolean isNodeState = write.put().kind() == Kind.NODE_STATE;
+            // A member that restarts from its disk writes its node state anew.
+            if (isNodeState && write.call.caller().endedAt() < shown.at()) continue;
             Optional<Event<Vanished>> before = vanished.getOrDefault(write.put().value(), List.of()).stream()
                     .filter(gone -> gone.at() < shown.at())
                     // Node state also vanishes with its member, and that of others is not stored.

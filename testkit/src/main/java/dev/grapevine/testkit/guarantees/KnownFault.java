@@ -22,6 +22,7 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
             "mutual-exclusion",
             "occurrence-starts-once",
             "limit-holds",
+            "lost-lock-is-reported",
             "paused-job-stays-paused");
 
     /** In the order in which they are tried. {@code docs/reference/guarantees.md} has a sentence for each. */
@@ -53,8 +54,10 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
                     (history, violation) -> violation.message().contains(JobInvariants.LOST)),
             new KnownFault(
                     "full-stop-forgets-jobs",
-                    Set.of("paused-job-stays-paused", "run-is-done-or-reported"),
-                    (history, violation) -> JobInvariants.mayHaveLostRecord(history, 0, violation.at())),
+                    Set.of("paused-job-stays-paused", "run-is-done-or-reported", "no-growth"),
+                    // A job that was paused and runs again adds traffic, but no heap.
+                    (history, violation) -> JobInvariants.mayHaveLostRecord(history, 0, violation.at())
+                            && !violation.message().startsWith(LifecycleInvariants.HEAP)),
             new KnownFault("retries-stay-on-sick-member", Set.of("retry-goes-elsewhere"), during(Cause.THROWING_CODE)),
             new KnownFault(
                     "abandoned-future-keeps-lock", Set.of("free-lock-is-granted"), earlier(Cause.ABANDONED_FUTURES)),
@@ -148,7 +151,10 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
                 || history.had(0, history.now(), Cause.UNLISTED_PODS);
     }
 
+    /** A counter's run ends with its process, or when that declares another member failed. */
     private static int ended(History history) {
-        return history.instances().size() - history.running().size();
+        return history.instances().size()
+                - history.running().size()
+                + history.events(MemberWorkload.DeclaredFailed.class).size();
     }
 }

@@ -1,7 +1,8 @@
 package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.ClusterTimeoutException;
-import dev.grapevine.testkit.faults.ForeignPods;
+import dev.grapevine.testkit.faults.DuplicateName;
+import dev.grapevine.testkit.faults.AddressReuse;
 import dev.grapevine.testkit.faults.Run;
 import dev.grapevine.testkit.guarantees.MemberWorkload.DeclaredFailed;
 import dev.grapevine.testkit.guarantees.MemberWorkload.Generation;
@@ -28,6 +29,9 @@ import java.util.stream.Collectors;
 
 /** Membership, readiness, waits and shutdown. */
 final class LifecycleInvariants {
+    /** How a violation begins that is about memory. */
+    static final String HEAP = "the heap";
+
     /** Allows for a slow clock, and for the time until a process notices a deadline. */
     private static final double SLACK = 1.1;
 
@@ -104,7 +108,7 @@ final class LifecycleInvariants {
                             other.isReady() ? current.getOrDefault(other, Long.MAX_VALUE - 1) : Long.MAX_VALUE - 1)
                     .max()
                     .orElse(0);
-            boolean hadToOvertake = event.fact().generation() <= overtaken + 1;
+            boolean hadToOvertake = event.fact().generation() <= overtaken + 1 || mayHaveLostName(history, instance);
             checks.require(
                     before == null || hadToOvertake || ColdStarts.excusesSetAside(history, checks),
                     event.at(),
@@ -112,6 +116,13 @@ final class LifecycleInvariants {
                     () -> instance + " changes its generation from " + before + " to "
                             + event.fact().generation());
         }
+    }
+
+    /** Returns whether a fault began while the others were finding out whether a process still responded to its name. */
+    private static boolean mayHaveLostName(History history, Instance instance) {
+        return history.events(DuplicateName.ImpostorStopped.class).stream()
+                .anyMatch(stopped ->
+                        stopped.instance() == instance && history.had(stopped.at(), stopped.at() + history.setup().slowness()));
     }
 
     private static void coldStartIsReady(History history, Checks checks) {
@@ -221,8 +232,8 @@ final class LifecycleInvariants {
     }
 
     private static void noAccidentalMerge(History history, Checks checks) {
-        List<Event<ForeignPods.Merged>> merges = history.events(ForeignPods.Merged.class);
-        for (Event<ForeignPods.AddressReused> reuse : history.events(ForeignPods.AddressReused.class))
+        List<Event<AddressReuse.Merged>> merges = history.events(AddressReuse.Merged.class);
+        for (Event<AddressReuse.AddressReused> reuse : history.events(AddressReuse.AddressReused.class))
             checks.require(
                     merges.isEmpty(),
                     merges.isEmpty() ? reuse.at() : merges.getFirst().at(),
@@ -237,13 +248,13 @@ final class LifecycleInvariants {
         List<Lifecycle.Idle> first = nights.getOrDefault(false, List.of());
         List<Lifecycle.Idle> last = nights.getOrDefault(true, List.of());
         if (first.isEmpty() || last.size() != first.size() || history.had(0, history.now(), Cause.ROLLOUT)) return;
-        for (ToLongFunction<Lifecycle.Idle> value :
-                List.<ToLongFunction<Lifecycle.Idle>>of(Lifecycle.Idle::heapBytes, Lifecycle.Idle::bytesPerSecond))
-            checks.require(
-                    last.stream().mapToLong(value).sum()
-                            <= MAX_GROWTH * first.stream().mapToLong(value).sum(),
-                    history.now(),
-                    "Idle",
-                    () -> first + " have become " + last);
+        BiConsumer<String, ToLongFunction<Lifecycle.Idle>> check = (what, value) -> checks.require(
+                last.stream().mapToLong(value).sum()
+                        <= MAX_GROWTH * first.stream().mapToLong(value).sum(),
+                history.now(),
+                "Idle",
+                () -> what + " has grown: " + first + " have become " + last);
+        check.accept(HEAP, Lifecycle.Idle::heapBytes);
+        check.accept("the traffic", Lifecycle.Idle::bytesPerSecond);
     }
 }

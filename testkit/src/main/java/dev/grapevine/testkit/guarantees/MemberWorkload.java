@@ -4,7 +4,7 @@ import dev.grapevine.NodeHealth;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
-import dev.grapevine.testkit.faults.ForeignPods;
+import dev.grapevine.testkit.faults.AddressReuse;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Setup.Option;
@@ -44,8 +44,8 @@ final class MemberWorkload implements Workload {
         instance.node().onMember(change -> {
             String name = change.member().name();
             if (name.equals(instance.name())) return;
-            if (name.startsWith(ForeignPods.PREFIX))
-                instance.record(new ForeignPods.Merged(instance + " has heard of " + name));
+            if (name.startsWith(AddressReuse.PREFIX))
+                instance.record(new AddressReuse.Merged(instance + " has heard of " + name));
             if (joined.add(instance)) instance.record(new Joined());
             instance.record(
                     change.kind() == MembershipEvent.Kind.FAILED

@@ -3,11 +3,15 @@ package dev.grapevine.testkit.guarantees;
 import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup.Option;
 import dev.grapevine.testkit.history.Workload;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Creates, renews and removes the keys of an LWW map, while others expire around them. */
@@ -27,6 +31,8 @@ final class SessionWorkload implements Workload {
     /** The listener was told of a session's value, or of its removal. */
     record Told(String session, String value) {}
 
+    private final Set<String> ending = new HashSet<>();
+
     @Override
     public void start(Instance instance) {
         map(instance)
@@ -38,7 +44,8 @@ final class SessionWorkload implements Workload {
 
     @Override
     public void step(Instance instance) {
-        List<String> sessions = List.copyOf(map(instance).keys(PREFIX));
+        List<String> sessions = new ArrayList<>(map(instance).keys(PREFIX));
+        sessions.removeAll(ending);
         if (sessions.size() < SESSIONS_AT_ONCE) login(instance, instance.unique(PREFIX));
         else
             switch (instance.random().nextInt(8)) {
@@ -50,6 +57,7 @@ final class SessionWorkload implements Workload {
                                     instance.unique("brief"),
                                     "",
                                     Duration.ofMillis(instance.random().nextLong(1, 3_000)));
+                case 4, 5 -> renewAndLogOut(instance, instance.pick(sessions));
                 default -> {}
             }
     }
@@ -65,6 +73,16 @@ final class SessionWorkload implements Workload {
         for (String key : map(instance).keys(PREFIX))
             sessions.put(key, map(instance).get(key).orElse(Values.ABSENT));
         instance.record(new Contents(SESSIONS, sessions));
+    }
+
+    /** One process renews a session, and some seconds later another ends it. Nobody else touches it any more. */
+    private void renewAndLogOut(Instance instance, String session) {
+        if (instance.history().setup().has(Option.REAL_PROCESSES)) return;
+        ending.add(session);
+        login(instance, session);
+        Instance other = instance.pick(instance.history().running());
+        other.after(instance.random().nextDouble(6), () -> logout(other, session));
+        login(instance, instance.unique(PREFIX));
     }
 
     private static void login(Instance instance, String session) {

@@ -5,11 +5,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /** What one {@link Invariant} has found in one history: whether it applied, its violations, and the excuses that it used. */
 public final class Checks {
     /** One cause usually violates many checks, and the first few tell all. */
     private static final int MAX_VIOLATIONS = 20;
+
+    /** Seconds with more than three decimals. */
+    private static final Pattern FINE_TIME = Pattern.compile("(\\d\\.\\d{3})\\d+(?= s\\b)");
 
     /**
      * A check that has failed.
@@ -39,7 +43,7 @@ public final class Checks {
     public void require(boolean holds, double at, String subject, Supplier<String> message) {
         hasApplied |= !isExcused;
         isExcused = false;
-        if (!holds && violations.size() < MAX_VIOLATIONS) violations.add(new Violation(at, subject, message.get()));
+        if (!holds && violations.size() < MAX_VIOLATIONS) violations.add(new Violation(at, subject, FINE_TIME.matcher(message.get()).replaceAll("$1")));
     }
 
     /**

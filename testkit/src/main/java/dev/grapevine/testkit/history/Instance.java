@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -89,7 +90,7 @@ public final class Instance {
 
     /** Adds an immutable value to the history, unless this process has ended. */
     public void record(Object fact) {
-        history.add(this, fact);
+        history.add(this, Objects.requireNonNull(fact, "fact must not be null"));
     }
 
     /** Records an operation and how it ends, and returns its future. */
@@ -112,12 +113,17 @@ public final class Instance {
 
     /** Runs an action as code of this process, unless that has ended by then. The action may block. */
     public void after(double seconds, Runnable action) {
-        scheduler.after(seconds, action);
+        scheduler.after(checked(seconds), action);
     }
 
     /** Blocks the calling code. */
     public void sleep(double seconds) {
-        scheduler.sleep(seconds);
+        scheduler.sleep(checked(seconds));
+    }
+
+    private static double checked(double seconds) {
+        if (!(seconds >= 0)) throw new IllegalArgumentException("seconds must not be negative: " + seconds);
+        return seconds;
     }
 
     /**

@@ -36,7 +36,7 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         /** Each pod gets an address that was not used before. */
         NEW_ADDRESSES,
         /** Pods of another application get the addresses of dead members. */
-        FOREIGN_PODS,
+        ADDRESS_REUSE,
         /** Seeds come from a complete list of pods, and not from DNS. */
         KUBERNETES,
         /** Seeds come from a table whose rows expire unless their members renew them. */

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -57,8 +58,20 @@ class CheckerTest {
     }
 
     @Test
+    void aFailureThatDoesNotRepeatSaysSo() {
+        AtomicBoolean hasThrown = new AtomicBoolean();
+        Workload flaky = instance -> {
+            if (!hasThrown.getAndSet(true)) throw new IllegalStateException("only once");
+        };
+
+        Report report = new Checker().workload("flaky", () -> flaky).only("flaky").members(1).faults(1).threads(1).run();
+
+        assertThat(report.failures().getFirst().message()).contains("only once", "does not repeat");
+    }
+
+    @Test
     void aPlanDeterminesItsHistory() {
-        String plan = "members=2 locks sets disks tls crash(5,3,1) partition(1,4,2)";
+        String plan = "members=2 locks sets disks tls crash(5,3,1) partition(1, 4, 2)";
 
         assertThat(lines("seed=1 " + plan)).isEqualTo(lines("seed=1 " + plan)).isNotEqualTo(lines("seed=2 " + plan));
     }

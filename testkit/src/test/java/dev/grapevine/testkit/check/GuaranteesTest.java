@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** The page of guarantees says what the checker checks, and a short search finds them kept. */
 class GuaranteesTest {
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| \\[?`([a-z-]+)`\\S* \\| (.*) \\|$");
+    private static final Pattern ROW = Pattern.compile("(?m)^\\| \\[?`([a-z0-9-]+)`\\S* \\| (.*) \\|$");
 
     @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
@@ -43,6 +43,14 @@ class GuaranteesTest {
     }
 
     @Test
+    void eachPartOfAHistoryIsExplained() throws IOException {
+        String page = Files.readString(Path.of("../docs/reference/checker-parts.md"));
+        List<String> parts = new ArrayList<>(List.of("caches")); // the command adds this workload
+        new Checker().parts().values().forEach(parts::addAll);
+        assertThat(ROW.matcher(page).results().map(row -> row.group(1))).containsExactlyInAnyOrderElementsOf(parts);
+    }
+
+    @Test
     void aFewHistoriesKeepThem() {
         new Checker().threads(1).members(3).faults(2).histories(4).run().assertPassed();
     }
@@ -50,7 +58,7 @@ class GuaranteesTest {
     @Test
     @Tag("slow")
     void aShortSearchKeepsThem() {
-        new Checker().threads(1).histories(30).run().assertPassed();
+        new Checker().threads(1).histories(50).run().assertPassed();
     }
 
     /** Returns the names in the tables between two headings, each of which has one sentence. */

@@ -7,7 +7,7 @@ import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 
 /** Another application with the same cluster name and key, whose pods get the addresses of dead members. */
-public final class ForeignPods {
+public final class AddressReuse {
     /** The names of its members start with this. */
     public static final String PREFIX = "stranger";
 
@@ -16,17 +16,17 @@ public final class ForeignPods {
     /** How long a join that began while the seeds still named an address may take to arrive there. */
     private static final double COOLDOWN = 2;
 
-    /** A foreign pod has got the address of the process that ran on this one's host before. */
+    /** A pod of another application has got the address of the process that ran on this one's host before. */
     public record AddressReused() {}
 
-    /** A foreign pod has heard of a member. Some process that runs records it. */
+    /** A pod of another application has heard of a member. Some process that runs records it. */
     public record Merged(String evidence) {}
 
     private final History history;
     private final SimulatedCluster members;
     private final SimulatedCluster strangers;
 
-    ForeignPods(History history, SimulatedCluster members, IpStack stack) {
+    AddressReuse(History history, SimulatedCluster members, IpStack stack) {
         this.history = history;
         this.members = members;
         strangers =
@@ -36,7 +36,7 @@ public final class ForeignPods {
                 node -> node.onMember(change -> see(node, change.member().name())));
     }
 
-    /** Starts a foreign pod at the address of a process that has ended. Returns false if there are enough, or it is too early. */
+    /** Starts such a pod at the address of a process that has ended. Returns false if there are enough, or it is too early. */
     boolean takeAddressOf(Instance ended, int index) {
         if (strangers.size() == MAX_NODES || history.now() - ended.endedAt() < COOLDOWN) return false;
         members.reuseAddress(index, strangers);
