@@ -541,7 +541,8 @@ final class GapRepair {
         if (last.number() > log.highest || !expired) {
             LossReport report = lossReports.remove(key);
             boolean isFirstReport = report == null || report.low() != log.contiguousUpTo();
-            if (report == null || isFirstReport) report = new LossReport(log.contiguousUpTo(), last, new ArrayList<>(), context.nowNanos);
+            if (report == null || isFirstReport)
+                report = new LossReport(log.contiguousUpTo(), last, new ArrayList<>(), context.nowNanos);
             boolean asksAgain = context.nowNanos - report.askedNanos() >= context.adaptiveTimeout(MAX_LAG_NANOS);
             if (expired || asksAgain || !report.reporters().contains(from))
                 report.reporters().add(from);

@@ -108,7 +108,8 @@ class CounterScopeTest {
             int restarts = explorer.choose(List.of(0, 2));
             for (Step step : Step.values()) {
                 int cutOff = explorer.choose(NODES);
-                replicas.net.partition(IntStream.of(ALL).map(node -> node == cutOff ? 1 : 0).toArray());
+                replicas.net.partition(
+                        IntStream.of(ALL).map(node -> node == cutOff ? 1 : 0).toArray());
                 replicas.net.run(SECOND);
                 if (step == deleting) delete(deleter);
                 for (int round = 0; round <= (step == Step.SECOND_PARTITION ? restarts : 0); round++)

@@ -39,7 +39,8 @@ class TopicScopeTest {
     @Test
     @Tag("slow")
     void eachMessageArrivesOnceAndInOrderOrIsReportedAsLost() {
-        Explorer.Search search = Explorer.explore(explorer -> new World(explorer, explorer.choose(List.of(Third.values())), SETTINGS).run());
+        Explorer.Search search = Explorer.explore(
+                explorer -> new World(explorer, explorer.choose(List.of(Third.values())), SETTINGS).run());
 
         assertThat(search.schedules()).isGreaterThan(700);
         assertThat(search.reached())
@@ -54,8 +55,8 @@ class TopicScopeTest {
     @Test
     @Tag("slow")
     void aNewcomerThatCatchesUpMissesNoMessageSilently() {
-        Explorer.Search search = Explorer.explore(
-                explorer -> new World(explorer, Third.N2_IS_A_NEWCOMER, SMALL_BUFFER).runCatchUp());
+        Explorer.Search search =
+                Explorer.explore(explorer -> new World(explorer, Third.N2_IS_A_NEWCOMER, SMALL_BUFFER).runCatchUp());
 
         assertThat(search.schedules()).isGreaterThan(200);
         assertThat(search.reached()).contains(CoverageProbe.BATCH_EVICTED_EARLY, CoverageProbe.BATCHES_LOST);
@@ -76,7 +77,9 @@ class TopicScopeTest {
             guarantee = explorer.choose(List.of(Guarantee.RELIABLE, Guarantee.FIFO));
             hasNewcomer = third == Third.N2_IS_A_NEWCOMER;
             net = new ProtocolNet<>(
-                    TopicMessage::decode, (self, random) -> new TopicProtocol(self.name(), self.generation(), settings), 1);
+                    TopicMessage::decode,
+                    (self, random) -> new TopicProtocol(self.name(), self.generation(), settings),
+                    1);
         }
 
         void run() {

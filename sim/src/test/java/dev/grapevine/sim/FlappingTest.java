@@ -42,7 +42,9 @@ class FlappingTest {
             Membership one = membership(sim.hosts().get(Math.min(2, nodes - 1)));
             for (Host host : sim.hosts()) {
                 assertThat(membership(host).liveMembers()).as("seed %d", seed).isEqualTo(nodes);
-                assertThat(membership(host).member(one.self().name())).as("seed %d", seed).isEqualTo(one.self());
+                assertThat(membership(host).member(one.self().name()))
+                        .as("seed %d", seed)
+                        .isEqualTo(one.self());
             }
         }
     }

@@ -65,7 +65,9 @@ class RingScopeTest {
     /** A running ring changes its voters, so then only the return of both is certain to bring back a majority. */
     private static boolean bringsMajorityBack(List<Step> steps) {
         boolean hasStopped = steps.size() > 2 && steps.get(0).verb == Verb.CRASHES && steps.get(1).verb == Verb.CRASHES;
-        return !steps.isEmpty() && steps.getLast().verb == Verb.STARTS && (hasStopped || isUp(1, steps) && isUp(2, steps));
+        return !steps.isEmpty()
+                && steps.getLast().verb == Verb.STARTS
+                && (hasStopped || isUp(1, steps) && isUp(2, steps));
     }
 
     /** Adds the schedules that begin with these steps. */
@@ -73,7 +75,7 @@ class RingScopeTest {
         if (bringsMajorityBack(steps)) schedules.add(steps);
         if (steps.size() == MAX_STEPS) return;
         for (int node = 1; node <= (steps.isEmpty() ? 1 : 2); node++) // the two are alike, so the first step is on one
-            for (Verb verb : isUp(node, steps) ? List.of(Verb.CRASHES, Verb.STOPS) : List.of(Verb.STARTS)) {
+        for (Verb verb : isUp(node, steps) ? List.of(Verb.CRASHES, Verb.STOPS) : List.of(Verb.STARTS)) {
                 List<Step> longer = new ArrayList<>(steps);
                 longer.add(new Step(node, verb));
                 extend(longer, schedules);

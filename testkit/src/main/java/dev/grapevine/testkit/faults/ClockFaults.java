@@ -25,7 +25,8 @@ final class ClockFaults {
     static void jump(Injection fault) {
         Cluster cluster = fault.cluster;
         fault.victim().ifPresent(victim -> {
-            long range = fault.pick(List.of(2_000L, 60_000L, MAX_LASTING_MILLIS, DAYS_MILLIS, DAYS_MILLIS, DAYS_MILLIS));
+            long range =
+                    fault.pick(List.of(2_000L, 60_000L, MAX_LASTING_MILLIS, DAYS_MILLIS, DAYS_MILLIS, DAYS_MILLIS));
             int jumps = fault.random.nextInt(1, 4);
             double seconds = Math.max(fault.seconds / jumps, Math.min(fault.seconds, MIN_SECONDS_PER_JUMP));
             int sign = fault.random.nextBoolean() ? 1 : -1;

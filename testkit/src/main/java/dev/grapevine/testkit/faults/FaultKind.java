@@ -110,7 +110,8 @@ public enum FaultKind {
             case PARTITION -> NetworkFaults.partition(fault, fault.someOf(fault.cluster.history.running()));
             case SHIFTING_PARTITION -> NetworkFaults.shiftPartition(fault);
             case PARTITION_WITH_CHURN -> Rollouts.churnInPartition(fault);
-            case PARTITION_ON_EVENT -> Trigger.await(fault).ifPresent(victim -> NetworkFaults.partition(fault, List.of(victim)));
+            case PARTITION_ON_EVENT ->
+                Trigger.await(fault).ifPresent(victim -> NetworkFaults.partition(fault, List.of(victim)));
             case ISOLATE_ALL -> NetworkFaults.isolateAll(fault);
             case BRIDGE -> NetworkFaults.bridge(fault);
             case ONE_WAY -> NetworkFaults.oneWay(fault);
@@ -154,8 +155,7 @@ public enum FaultKind {
             case SLOW_DISK -> ServiceFaults.slowDisk(fault);
             case EXPIRED_CERTIFICATE -> ServiceFaults.expireCertificate(fault);
             case SLOW_LISTENERS -> ProcessFaults.misbehave(fault, Cause.SLOW_LISTENERS, "listeners block");
-            case HANGING_CODE ->
-                ProcessFaults.hang(fault);
+            case HANGING_CODE -> ProcessFaults.hang(fault);
             case THROWING_CODE -> ProcessFaults.misbehave(fault, Cause.THROWING_CODE, "handlers and jobs throw");
             case ABANDONED_FUTURES -> ProcessFaults.misbehave(fault, Cause.ABANDONED_FUTURES, "futures are abandoned");
         }

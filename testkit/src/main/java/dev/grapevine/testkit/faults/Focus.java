@@ -163,7 +163,13 @@ enum Focus {
                     case SLOW_ARBITER -> 60;
                     case PARTITION, STUCK_PODS -> 30;
                     case ARBITER_OUTAGE, CRASH, MASS_CRASH, BAD_ROLLOUT -> 20;
-                    case PAUSE, FULL_STOP, PARTITION_WITH_CHURN, PAUSE_ON_EVENT, SHIFTING_PARTITION, CRASH_ON_EVENT, SCALE_IN -> 8;
+                    case PAUSE,
+                            FULL_STOP,
+                            PARTITION_WITH_CHURN,
+                            PAUSE_ON_EVENT,
+                            SHIFTING_PARTITION,
+                            CRASH_ON_EVENT,
+                            SCALE_IN -> 8;
                     default -> 1;
                 };
             case COORDINATION ->

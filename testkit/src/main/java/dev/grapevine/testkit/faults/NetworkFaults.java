@@ -60,8 +60,7 @@ final class NetworkFaults {
         int stages = fault.random.nextInt(2, 5);
         int longest = fault.random.nextInt(2);
         for (int stage = 0; stage < stages; stage++) {
-            Injection part =
-                    fault.lasting(stage == longest ? fault.seconds : fault.random.nextDouble(0.5, 15));
+            Injection part = fault.lasting(stage == longest ? fault.seconds : fault.random.nextDouble(0.5, 15));
             List<Instance> running = fault.cluster.history.running();
             side.retainAll(running);
             if (stage > longest && fault.oneIn(4)) isolateAll(part.lasting(part.seconds + 0.001));

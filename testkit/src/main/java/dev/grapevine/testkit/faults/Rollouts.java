@@ -65,7 +65,8 @@ final class Rollouts {
         Cluster cluster = fault.cluster;
         boolean isInPlace = fault.oneIn(cluster.setup.has(Option.DISKS) ? 2 : 4);
         int surge = isInPlace || fault.random.nextBoolean() ? 1 : fault.random.nextInt(1, 7);
-        double minReadySeconds = fault.oneIn(3) ? 0 : fault.random.nextDouble(Math.min(12, 40.0 / Math.max(1, old.size())));
+        double minReadySeconds =
+                fault.oneIn(3) ? 0 : fault.random.nextDouble(Math.min(12, 40.0 / Math.max(1, old.size())));
         for (int first = 0; first < old.size(); first += surge) {
             cluster.inParallel(
                     old.subList(first, Math.min(first + surge, old.size())),
@@ -81,7 +82,10 @@ final class Rollouts {
     private static Instance replace(Injection fault, Instance old, boolean isInPlace, double minReadySeconds) {
         Cluster cluster = fault.cluster;
         if (isInPlace)
-            return awaitReady(cluster, ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true), minReadySeconds);
+            return awaitReady(
+                    cluster,
+                    ProcessFaults.restart(fault.lasting(fault.between(0.01, 3)), old, true, true),
+                    minReadySeconds);
         if (!cluster.claim(old)) return old;
         Instance fresh = awaitReady(cluster, cluster.replace(old, fault.random), minReadySeconds);
         cluster.lastCalls(old, fault.random);
@@ -114,11 +118,11 @@ final class Rollouts {
     }
 
     private static void churn(Injection fault, Instance victim) {
-            double pause = Math.max(fault.between(0.5, 4), fault.seconds / MAX_CHURN);
-            boolean isInPlace = fault.random.nextBoolean();
-            double end = fault.cluster.history.now() + Math.max(10, fault.seconds);
-            for (Instance current = victim; fault.cluster.history.now() < end; fault.cluster.sleep(pause))
-                current = replace(fault, current, isInPlace);
+        double pause = Math.max(fault.between(0.5, 4), fault.seconds / MAX_CHURN);
+        boolean isInPlace = fault.random.nextBoolean();
+        double end = fault.cluster.history.now() + Math.max(10, fault.seconds);
+        for (Instance current = victim; fault.cluster.history.now() < end; fault.cluster.sleep(pause))
+            current = replace(fault, current, isInPlace);
     }
 
     static void rollOutDefect(Injection fault) {

@@ -194,7 +194,12 @@ public record Swarm(
             options.remove(Option.PLAIN_LISTING);
         excludes.accept(
                 Option.QUIET_NIGHTS,
-                List.of(Option.PLAIN_LISTING, Option.ENDLESS_LOAD, Option.LARGE_STATE, Option.LARGE_VALUES, Option.BURSTS));
+                List.of(
+                        Option.PLAIN_LISTING,
+                        Option.ENDLESS_LOAD,
+                        Option.LARGE_STATE,
+                        Option.LARGE_VALUES,
+                        Option.BURSTS));
         excludes.accept(Option.KUBERNETES, List.of(Option.DATABASE_SEEDS, Option.ADDRESS_REUSE));
         excludes.accept(Option.DATABASE_SEEDS, List.of(Option.ADDRESS_REUSE));
         excludes.accept(
@@ -234,7 +239,9 @@ public record Swarm(
         RandomGenerator random = setup.random("steps");
         List<FaultKind> kinds = drawKinds(setup, focus, random);
         List<Step> steps = new ArrayList<>();
-        int left = kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, 1 + (setup.members() > 5 ? 2 : focus.maxFaults()));
+        int left = kinds.isEmpty()
+                ? 0
+                : faults > 0 ? faults : random.nextInt(1, 1 + (setup.members() > 5 ? 2 : focus.maxFaults()));
         boolean settles = random.nextDouble() >= focus.faultsAtStart();
         double unusedLongest = longest;
         for (double rest = 0; left > 0; ) {
@@ -281,7 +288,8 @@ public record Swarm(
 
     /** Prefers the faults whose length matters, for an episode that takes long. */
     private static List<FaultKind> lasting(List<FaultKind> kinds) {
-        List<FaultKind> lasting = kinds.stream().filter(FaultKind::worsensWithTime).toList();
+        List<FaultKind> lasting =
+                kinds.stream().filter(FaultKind::worsensWithTime).toList();
         return lasting.isEmpty() ? kinds : lasting;
     }
 

@@ -48,8 +48,7 @@ final class ColdStarts {
         double since = peers.stream().mapToDouble(Instance::startedAt).reduce(self.startedAt(), Math::min);
         boolean knowsReadyPods = history.setup().hasFullListing() && !history.had(since, at, Cause.SEEDS_OUTAGE);
         return history.had(since, at, Cause.UNLISTED_PODS)
-                || !knowsReadyPods
-                        && at - since >= CLOCK_RATE * history.setup().coldStartTimeout();
+                || !knowsReadyPods && at - since >= CLOCK_RATE * history.setup().coldStartTimeout();
     }
 
     /** Returns whether a member has reported that it dropped state which was older than the history of its peers. */

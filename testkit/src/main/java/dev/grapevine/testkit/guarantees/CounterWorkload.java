@@ -28,6 +28,7 @@ final class CounterWorkload implements Workload {
 
     /** So many short-lived counters are changed side by side, so that each fault meets them in many states. */
     private static final int DELETABLE = 8;
+
     private static final Duration TIME_TO_LIVE = Duration.ofSeconds(5);
 
     record Count(String counter, long delta) {}
@@ -132,9 +133,11 @@ final class CounterWorkload implements Workload {
         if (history.setup().has(Option.REAL_PROCESSES)) return;
         if (deletable.isEmpty() || instance.random().nextInt(4) == 0) {
             String prefix = "deletable" + created++ + "_";
-            if (deletable.size() == DELETABLE) deletable.remove(instance.random().nextInt(DELETABLE));
+            if (deletable.size() == DELETABLE)
+                deletable.remove(instance.random().nextInt(DELETABLE));
             deletable.add(prefix);
-            for (Instance each : history.running()) each.after(each.random().nextDouble(), () -> count(each, prefix, 1));
+            for (Instance each : history.running())
+                each.after(each.random().nextDouble(), () -> count(each, prefix, 1));
             return;
         }
         String prefix = instance.pick(deletable);

@@ -67,7 +67,11 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
                     "limiter-fails-wide-open",
                     Set.of("limit-degrades-gradually"),
                     (history, violation) -> RateLimitInvariants.hasFallenBack(history)),
-            new KnownFault("changed-limit-leaves-debt", Set.of("debt-ends-in-a-period"), (history, violation) -> history.had(0, violation.at(), Cause.ROLLOUT) || RateLimitWorkload.podsDiffer(history.setup())),
+            new KnownFault(
+                    "changed-limit-leaves-debt",
+                    Set.of("debt-ends-in-a-period"),
+                    (history, violation) -> history.had(0, violation.at(), Cause.ROLLOUT)
+                            || RateLimitWorkload.podsDiffer(history.setup())),
             new KnownFault(
                     "fold-drops-counts",
                     Set.of("counted-once", "deleted-counts-stay-deleted"),

@@ -100,7 +100,7 @@ final class LedgerWorkload implements Workload {
     @Override
     public void beforeEnd(Instance instance) {
         for (int i = instance.random().nextInt(3); i >= 0; i--) // one by one, so that they may overtake each other
-            instance.after(0.001 * i, () -> append(instance, Values.padding(instance, 3)));
+        instance.after(0.001 * i, () -> append(instance, Values.padding(instance, 3)));
     }
 
     @Override

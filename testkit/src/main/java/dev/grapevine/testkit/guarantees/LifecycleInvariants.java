@@ -1,8 +1,8 @@
 package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.ClusterTimeoutException;
-import dev.grapevine.testkit.faults.DuplicateName;
 import dev.grapevine.testkit.faults.AddressReuse;
+import dev.grapevine.testkit.faults.DuplicateName;
 import dev.grapevine.testkit.faults.Run;
 import dev.grapevine.testkit.guarantees.MemberWorkload.DeclaredFailed;
 import dev.grapevine.testkit.guarantees.MemberWorkload.Generation;
@@ -121,8 +121,9 @@ final class LifecycleInvariants {
     /** Returns whether a fault began while the others were finding out whether a process still responded to its name. */
     private static boolean mayHaveLostName(History history, Instance instance) {
         return history.events(DuplicateName.ImpostorStopped.class).stream()
-                .anyMatch(stopped ->
-                        stopped.instance() == instance && history.had(stopped.at(), stopped.at() + history.setup().slowness()));
+                .anyMatch(stopped -> stopped.instance() == instance
+                        && history.had(
+                                stopped.at(), stopped.at() + history.setup().slowness()));
     }
 
     private static void coldStartIsReady(History history, Checks checks) {
@@ -227,7 +228,7 @@ final class LifecycleInvariants {
                 if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
                     if (handedOver.contains(published.fact().message())
                             || !TopicInvariants.excusesEviction(history, checks))
-                    check.accept(published.fact().message(), published.at());
+                        check.accept(published.fact().message(), published.at());
         }
     }
 

@@ -154,7 +154,8 @@ final class Quorums {
         for (Event<MemberWorkload.DeclaredFailed> failed : history.events(MemberWorkload.DeclaredFailed.class))
             if (failed.at() >= from && failed.at() <= to)
                 for (Instance participant : participants(history, failed.at()))
-                    if (participant.name().equals(failed.fact().member()) && wasSeparated(history, from, to)) names.add(participant.name());
+                    if (participant.name().equals(failed.fact().member()) && wasSeparated(history, from, to))
+                        names.add(participant.name());
         return names;
     }
 }

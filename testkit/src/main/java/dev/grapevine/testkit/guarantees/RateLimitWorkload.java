@@ -36,7 +36,9 @@ final class RateLimitWorkload implements Workload {
     /** Each rollout changes the size of the first limiter's bucket. In some histories, the pods differ in it all the time. */
     static long burst(Instance instance) {
         boolean podsDiffer = podsDiffer(instance.history().setup());
-        return (instance.pod().revision() + (podsDiffer ? instance.pod().host() : 0)) % 2 == 1 ? LIMIT.burst() : 2 * LIMIT.burst();
+        return (instance.pod().revision() + (podsDiffer ? instance.pod().host() : 0)) % 2 == 1
+                ? LIMIT.burst()
+                : 2 * LIMIT.burst();
     }
 
     static boolean podsDiffer(Setup setup) {

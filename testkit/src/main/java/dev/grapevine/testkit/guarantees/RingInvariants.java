@@ -214,9 +214,11 @@ final class RingInvariants {
     /** Looks at each period without an owner for a minute in which nothing changed, and only harmless faults lasted. */
     private static void arbiterRestoresOwners(History history, Checks checks) {
         double limit = TAKEOVER * history.setup().slowness();
-        double[] changes = DoubleStream.concat(history.disturbances().stream()
-                .filter(disturbance -> !HARMLESS.contains(disturbance.cause()))
-                .mapToDouble(Disturbance::to), history.instances().stream().mapToDouble(Instance::readyAt))
+        double[] changes = DoubleStream.concat(
+                        history.disturbances().stream()
+                                .filter(disturbance -> !HARMLESS.contains(disturbance.cause()))
+                                .mapToDouble(Disturbance::to),
+                        history.instances().stream().mapToDouble(Instance::readyAt))
                 .sorted()
                 .toArray();
         for (Owned key : leased(history))

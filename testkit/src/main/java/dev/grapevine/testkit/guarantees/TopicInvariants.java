@@ -104,7 +104,7 @@ final class TopicInvariants {
     /** Returns whether the subscriber had not met any other member yet. It was ready, so it had started cold. */
     private static boolean wasAlone(History history, Instance subscriber, Event<Published> published) {
         return history.events(MemberWorkload.Joined.class).stream()
-                        .noneMatch(joined -> joined.instance() == subscriber && joined.at() <= published.at());
+                .noneMatch(joined -> joined.instance() == subscriber && joined.at() <= published.at());
     }
 
     private static void noSilentGaps(History history, Checks checks) {

@@ -43,7 +43,9 @@ public final class Checks {
     public void require(boolean holds, double at, String subject, Supplier<String> message) {
         hasApplied |= !isExcused;
         isExcused = false;
-        if (!holds && violations.size() < MAX_VIOLATIONS) violations.add(new Violation(at, subject, FINE_TIME.matcher(message.get()).replaceAll("$1")));
+        if (!holds && violations.size() < MAX_VIOLATIONS)
+            violations.add(
+                    new Violation(at, subject, FINE_TIME.matcher(message.get()).replaceAll("$1")));
     }
 
     /**

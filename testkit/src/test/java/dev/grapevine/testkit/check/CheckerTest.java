@@ -64,7 +64,13 @@ class CheckerTest {
             if (!hasThrown.getAndSet(true)) throw new IllegalStateException("only once");
         };
 
-        Report report = new Checker().workload("flaky", () -> flaky).only("flaky").members(1).faults(1).threads(1).run();
+        Report report = new Checker()
+                .workload("flaky", () -> flaky)
+                .only("flaky")
+                .members(1)
+                .faults(1)
+                .threads(1)
+                .run();
 
         assertThat(report.failures().getFirst().message()).contains("only once", "does not repeat");
     }
