@@ -153,7 +153,8 @@ final class BroadcastTree {
     /** Returns whether a batch is older than those that this node should deliver. */
     private boolean precedesStart(PublisherLog log, long number, long publishedNanos) {
         if (publishedNanos <= log.sinceNanos) return true;
-        if (publishedNanos >= context.joinedNanos) return false;
+        // After a pause, its age includes a wait in a local queue that it may not have had.
+        if (publishedNanos + context.maxQueuedNanos() >= context.joinedNanos) return false;
         if (!log.isReliable()) return true;
         // If a newcomer began with one that is about to expire, the next could be gone before it arrives.
         long windowNanos = log.publisher.windowNanos();

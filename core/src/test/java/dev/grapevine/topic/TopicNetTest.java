@@ -250,6 +250,22 @@ class TopicNetTest {
         assertThat(lost(0)).containsExactly("1..2");
     }
 
+    /** After a pause, a node adds the pause to the age of what it reads, which may make that look older than the node. */
+    @Test
+    void aNewcomerThatHasPausedSkipsNothingFromAfterItsJoin() {
+        start(2);
+        net.add(1);
+        net.run(3_900 * MS);
+        net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(2_400 * MS, 1)));
+        PublisherId publisher = new PublisherId("gone", 1, Guarantee.FIFO, 5_000);
+        var payload =
+                new TopicMessage.Payload(publisher.key(), publisher, 0, 2_300, true, Batches.single(1, new byte[3]));
+
+        net.inject(2, new Input.Received<>(net.address(0), payload));
+
+        assertThat(delivered(2)).hasSize(1);
+    }
+
     /** The others never had it, so they do not say that it is gone. */
     @Test
     void whatOnlyItsPublisherHadAndHasEvictedIsReportedAsLost() {

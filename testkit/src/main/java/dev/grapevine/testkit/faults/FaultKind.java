@@ -13,6 +13,7 @@ public enum FaultKind {
     PARTITION,
     SHIFTING_PARTITION,
     PARTITION_WITH_CHURN,
+    PARTITION_FROM_ARBITER,
     PARTITION_ON_EVENT,
     ISOLATE_ALL,
     BRIDGE,
@@ -68,7 +69,7 @@ public enum FaultKind {
     /** Returns whether the setup has what this fault breaks. */
     public boolean fits(Setup setup) {
         return switch (this) {
-            case SLOW_ARBITER, ARBITER_OUTAGE -> setup.has(Option.ARBITER);
+            case SLOW_ARBITER, ARBITER_OUTAGE, PARTITION_FROM_ARBITER -> setup.has(Option.ARBITER);
             case ADD_ARBITER -> !setup.has(Option.ARBITER);
             case SEEDS_OUTAGE, STUCK_PODS -> setup.hasSeedProvider();
             case FULL_DISK, SLOW_DISK, REINSTALL -> setup.has(Option.DISKS);
@@ -95,9 +96,9 @@ public enum FaultKind {
     /** Returns the seconds that this fault is added to its length, since it would not show sooner. */
     double incubation() {
         return switch (this) {
-            case SLOW_ARBITER, SMALL_HEAP -> 75;
-            case STUCK_PODS -> 90;
-            case PARTITION_WITH_CHURN -> 35;
+            case SLOW_ARBITER -> 75;
+            case STUCK_PODS, SMALL_HEAP -> 90;
+            case PARTITION_WITH_CHURN, PARTITION_FROM_ARBITER -> 35;
             case BAD_ROLLOUT -> 15;
             default -> 0;
         };
@@ -110,6 +111,7 @@ public enum FaultKind {
             case PARTITION -> NetworkFaults.partition(fault, fault.someOf(fault.cluster.history.running()));
             case SHIFTING_PARTITION -> NetworkFaults.shiftPartition(fault);
             case PARTITION_WITH_CHURN -> Rollouts.churnInPartition(fault);
+            case PARTITION_FROM_ARBITER -> ServiceFaults.partitionFromArbiter(fault);
             case PARTITION_ON_EVENT ->
                 Trigger.await(fault).ifPresent(victim -> NetworkFaults.partition(fault, List.of(victim)));
             case ISOLATE_ALL -> NetworkFaults.isolateAll(fault);

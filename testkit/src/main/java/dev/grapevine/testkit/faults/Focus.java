@@ -122,8 +122,8 @@ enum Focus {
             case TCP_ONLY, UDP_DROPPED, SMALL_MTU, SIDECARS, PORT_MAPPINGS, BURSTS, TCP_DROPPED, TCP_REJECTED ->
                 this == MESSAGES ? 0.12 : 0.02;
             case SMALL_TOPIC_BUFFER -> this == MESSAGES ? 0.3 : 0;
-            case LARGE_STATE -> this == STATE ? 0.035 : 0;
-            case QUIET_NIGHTS -> this == START ? 0 : 0.004;
+            case LARGE_STATE -> this == STATE ? 0.03 : 0;
+            case QUIET_NIGHTS -> this == START ? 0 : 0.01;
             case REAL_PROCESSES -> 0;
         };
     }
@@ -131,7 +131,7 @@ enum Focus {
     /** Returns how often a fault is chosen, compared with 1 for those that have little to do with the subject. */
     int weight(FaultKind kind) {
         return switch (kind) { // these need a rare option
-            case SMALL_HEAP -> 400;
+            case SMALL_HEAP -> 3_000;
             case EXPIRED_CERTIFICATE, REPLAYED_PACKETS -> 12;
             default -> weightInSubject(kind);
         };
@@ -145,7 +145,8 @@ enum Focus {
                     case PARTITION -> 70;
                     case PAUSE_ON_EVENT, PARTITION_ON_EVENT -> 15;
                     case CRASH, STOP, RESTART, MASS_CRASH, SCALE_OUT, PAUSE, SHIFTING_PARTITION, LOSS -> 8;
-                    case SLOW_ARBITER, STUCK_PODS, PARTITION_WITH_CHURN -> 0; // they take minutes
+                    case SLOW_ARBITER, STUCK_PODS, PARTITION_WITH_CHURN, PARTITION_FROM_ARBITER ->
+                        0; // they take minutes
                     default -> 1;
                 };
             case QUORUM ->
@@ -161,8 +162,8 @@ enum Focus {
                 switch (kind) {
                     case ADD_ARBITER -> 200;
                     case SLOW_ARBITER -> 60;
-                    case PARTITION, STUCK_PODS -> 30;
-                    case ARBITER_OUTAGE, CRASH, MASS_CRASH, BAD_ROLLOUT -> 20;
+                    case PARTITION_FROM_ARBITER, STUCK_PODS, ARBITER_OUTAGE -> 35;
+                    case PARTITION, CRASH, MASS_CRASH, BAD_ROLLOUT -> 20;
                     case PAUSE,
                             FULL_STOP,
                             PARTITION_WITH_CHURN,

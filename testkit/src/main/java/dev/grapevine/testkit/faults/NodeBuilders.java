@@ -47,8 +47,7 @@ final class NodeBuilders {
         if (!setup.hasSeedProvider()) builder.seeds(SERVICE + ":7946");
         if (pod.disk() != Pod.NO_DISK) builder.dataDirectory(Path.of("disk" + pod.disk()));
         if (setup.has(Option.SLOW_REPLICATION)) builder.stateBytesPerSecond(SLOW_BYTES_PER_SECOND);
-        if (setup.has(Option.EARLY_REAPING))
-            builder.reapFailedAfter(Cluster.duration(Swarm.logUniform(setup.random("reaping"), 5, 40)));
+        if (setup.has(Option.EARLY_REAPING)) builder.reapFailedAfter(Cluster.duration(setup.reapFailedAfter()));
         if (setup.has(Option.CUSTOM_TIMES)) setTimes(builder, setup.random("times"));
         if (setup.has(Option.CUSTOM_GOSSIP)) setGossip(builder, setup.random("gossip of revision " + pod.revision()));
         return builder;

@@ -74,6 +74,15 @@ final class ServiceFaults {
         });
     }
 
+    static void partitionFromArbiter(Injection fault) {
+        List<Instance> members = fault.someOf(fault.cluster.history.running());
+        if (members.isEmpty()) return;
+        BitSet side = Topology.hosts(members);
+        NetworkFaults.isolate(fault, members);
+        if (fault.random.nextBoolean()) cutOff(fault, side, "that side");
+        else cutOff(fault, Topology.allBut(side), "the other side");
+    }
+
     /** Lists pods that never start, as with a wrong image name. */
     static void listStuckPods(Injection fault) {
         Cluster cluster = fault.cluster;

@@ -138,8 +138,8 @@ public record Swarm(
     }
 
     private static int drawMembers(RandomGenerator random, Focus focus, double longest, Set<Option> options) {
-        if (longest > MEDIUM || options.contains(Option.LARGE_STATE) || options.contains(Option.QUIET_NIGHTS))
-            return random.nextInt(2, 4);
+        if (options.contains(Option.LARGE_STATE)) return random.nextInt(1, 3);
+        if (longest > MEDIUM || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(2, 4);
         int[] sizes = focus.sizes();
         int draw = random.nextInt(Arrays.stream(sizes).sum());
         for (int size = 1; size < sizes.length; size++) if ((draw -= sizes[size - 1]) < 0) return size;
@@ -210,7 +210,15 @@ public record Swarm(
                         Option.TCP_DROPPED,
                         Option.TCP_REJECTED,
                         Option.DISCONNECTED_PAIR));
-        excludes.accept(Option.LARGE_STATE, List.of(Option.SLOW_REPLICATION, Option.TCP_DROPPED, Option.TCP_REJECTED));
+        excludes.accept(
+                Option.LARGE_STATE,
+                List.of(
+                        Option.SLOW_REPLICATION,
+                        Option.TCP_DROPPED,
+                        Option.TCP_REJECTED,
+                        Option.REORDERING,
+                        Option.CUSTOM_TIMES,
+                        Option.AGED));
         // Some path must remain.
         excludes.accept(Option.TCP_ONLY, List.of(Option.TCP_DROPPED, Option.TCP_REJECTED));
         excludes.accept(Option.UDP_DROPPED, List.of(Option.TCP_DROPPED, Option.TCP_REJECTED));
@@ -224,7 +232,8 @@ public record Swarm(
         boolean isGiven = only.contains(LIMITS) || options().map(Plan::label).anyMatch(only::contains);
         boolean shrinks = isGiven ? only.contains(LIMITS) : random.nextDouble() < focus.shrunkLimits();
         Map<Limit, Integer> limits = new EnumMap<>(Limit.class);
-        if (!shrinks || without.contains(LIMITS) || options.contains(Option.QUIET_NIGHTS)) return limits;
+        boolean isTimed = options.contains(Option.QUIET_NIGHTS) || options.contains(Option.LARGE_STATE);
+        if (!shrinks || without.contains(LIMITS) || isTimed) return limits;
         double share = logUniform(random, 0.03, 0.6);
         for (Limit limit : Limit.values()) {
             RandomGenerator own = seeded.random(limit.name());
@@ -239,9 +248,9 @@ public record Swarm(
         RandomGenerator random = setup.random("steps");
         List<FaultKind> kinds = drawKinds(setup, focus, random);
         List<Step> steps = new ArrayList<>();
-        int left = kinds.isEmpty()
-                ? 0
-                : faults > 0 ? faults : random.nextInt(1, 1 + (setup.members() > 5 ? 2 : focus.maxFaults()));
+        boolean isCostly = setup.members() > 5 || setup.has(Option.LARGE_STATE);
+        int left =
+                kinds.isEmpty() ? 0 : faults > 0 ? faults : random.nextInt(1, 1 + (isCostly ? 2 : focus.maxFaults()));
         boolean settles = random.nextDouble() >= focus.faultsAtStart();
         double unusedLongest = longest;
         for (double rest = 0; left > 0; ) {
@@ -258,7 +267,8 @@ public record Swarm(
             if (steps.isEmpty() && random.nextInt(3) > 0) after = 0; // before the members have met
             steps.add(new Step(kind, after + (settles || hibernates ? 0 : rest), seconds, steps.size() + 1));
             int others = hibernates ? 0 : Math.min(left - 1, drawOthers(random));
-            if (isLong || kind.incubation() > 0) others = Math.max(others, Math.min(left - 1, 1));
+            if ((isLong || kind.incubation() > 0) && random.nextInt(3) > 0)
+                others = Math.max(others, Math.min(left - 1, 1));
             double span = hibernates ? 0 : seconds - kind.incubation();
             double[] times = DoubleStream.generate(() -> momentOf(span, random))
                     .limit(others)

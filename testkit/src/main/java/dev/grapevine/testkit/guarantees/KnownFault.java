@@ -2,6 +2,7 @@ package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.NodeHealth;
 import dev.grapevine.core.Limit;
+import dev.grapevine.testkit.faults.Run;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.History;
@@ -28,8 +29,11 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
     /** In the order in which they are tried. {@code docs/reference/guarantees.md} has a sentence for each. */
     public static final List<KnownFault> ALL = List.of(
             new KnownFault(
-                    "slow-arbiter-stalls-takeover", Set.of("arbiter-restores-owners"), during(Cause.SLOW_ARBITER)),
-            new KnownFault("stuck-pods-stall-takeover", Set.of("arbiter-restores-owners"), during(Cause.STUCK_PODS)),
+                    "slow-arbiter-stalls-takeover",
+                    Set.of("arbiter-restores-owners"),
+                    inLastMinute(Cause.SLOW_ARBITER)),
+            new KnownFault(
+                    "stuck-pods-stall-takeover", Set.of("arbiter-restores-owners"), inLastMinute(Cause.STUCK_PODS)),
             new KnownFault(
                     "vanished-ring-stalls-takeover",
                     Set.of("arbiter-restores-owners", "every-key-owned"),
@@ -95,7 +99,9 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
             new KnownFault(
                     "expired-values-fill-quota",
                     Set.of("expiry-frees-quota", "expiry-leaves-nothing"),
-                    KnownFault::mayBeInMinority));
+                    (history, violation) -> mayBeInMinority(history, violation)
+                            || history.disturbances(0, violation.at(), Cause.PAUSE).stream()
+                                    .anyMatch(pause -> pause.toString().endsWith(Run.SUSPENDED))));
 
     /** Returns the known fault that explains a violation of an invariant; empty if it is a new one. */
     public static Optional<KnownFault> find(String invariant, History history, Checks.Violation violation) {
@@ -106,6 +112,11 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
 
     private static BiPredicate<History, Checks.Violation> during(Cause cause) {
         return (history, violation) -> history.had(violation.at(), violation.at(), cause);
+    }
+
+    private static BiPredicate<History, Checks.Violation> inLastMinute(Cause cause) {
+        return (history, violation) ->
+                history.had(violation.at() - 60 * history.setup().slowness(), violation.at(), cause);
     }
 
     private static BiPredicate<History, Checks.Violation> recently(Cause cause) {

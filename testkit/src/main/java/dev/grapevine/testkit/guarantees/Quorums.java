@@ -102,12 +102,15 @@ final class Quorums {
                 || Excuse.HIDDEN_SUSPEND.applies(checks, hidesASuspend(history, since, at));
     }
 
-    /** Returns whether a newcomer may have given up on the seeds that it could not reach, or was never told of them. */
+    /** Returns whether a newcomer may have given up on the seeds that it could not reach, reaped them, or never heard of them. */
     static boolean hasWaitedForSeeds(History history, double at) {
         double since = history.lastHealthy(at);
         double timeout = history.had(since, at, Cause.UNLISTED_PODS)
                 ? 0
-                : ColdStarts.CLOCK_RATE * history.setup().coldStartTimeout();
+                : ColdStarts.CLOCK_RATE
+                        * Math.min(
+                                history.setup().coldStartTimeout(),
+                                history.setup().reapFailedAfter());
         return recentParticipants(history, at)
                 .anyMatch(instance -> instance.startedAt() >= since && instance.startedAt() + timeout <= at);
     }

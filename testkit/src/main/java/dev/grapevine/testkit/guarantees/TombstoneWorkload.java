@@ -36,11 +36,10 @@ final class TombstoneWorkload implements Workload {
         ReplicatedState state = instance.node().state();
         if (!hasLargeState && history.setup().has(Option.LARGE_STATE)) {
             hasLargeState = true;
-            for (int i = 0; i < LARGE_VALUES; i++)
-                state.lwwMap("catalog", Codec.BYTES)
-                        .put("item" + i, new byte[1 << 20])
-                        .exceptionally(rejected -> null)
-                        .join();
+            for (int i = 0; i < LARGE_VALUES; i++) {
+                state.lwwMap("catalog", Codec.BYTES).put("item" + i, new byte[1 << 20]);
+                instance.sleep(0.05); // or the node rejects some, since they wait to be sent
+            }
         }
         int before = state.status().tombstones();
         boolean listedFailedMember = listsFailedMember(instance);

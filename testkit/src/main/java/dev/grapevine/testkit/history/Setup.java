@@ -45,7 +45,7 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         PLAIN_LISTING,
         /** The cold start timeout is 90 s instead of 20 s. */
         LONG_COLD_START,
-        /** Failed members are reaped within minutes. */
+        /** Failed members are reaped after 5 to 40 s. */
         EARLY_REAPING,
         /** Members have an arbiter. */
         ARBITER,
@@ -138,6 +138,13 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
     /** Returns the members' {@link Grapevine.Builder#coldStartTimeout} in seconds. */
     public double coldStartTimeout() {
         return has(Option.LONG_COLD_START) ? 90 : 20;
+    }
+
+    /** Returns the members' {@link Grapevine.Builder#reapFailedAfter} in seconds; {@link History#NEVER} for the default of days. */
+    public double reapFailedAfter() {
+        return has(Option.EARLY_REAPING)
+                ? 5 * StrictMath.pow(8, random("reaping").nextDouble())
+                : History.NEVER;
     }
 
     /** Returns the members' {@link Grapevine.Builder#topicBufferBytes}. */
