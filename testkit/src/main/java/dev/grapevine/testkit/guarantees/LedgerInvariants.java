@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.NodeHealth;
 import dev.grapevine.RejectedException;
 import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.guarantees.LedgerWorkload.Append;
@@ -19,6 +20,8 @@ import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Setup.Option;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -184,11 +187,24 @@ final class LedgerInvariants {
             if (wait.operation().reach() != Reach.QUORUM && history.isHealthy(wait.invokedAt(), end) && !isRejected)
                 checks.require(
                         wait.succeeded()
-                                || Excuse.MINORITY_WAITS.applies(checks, hasLostHalf(history, wait.invokedAt())),
+                                || Excuse.MINORITY_WAITS.applies(checks, hasLostHalf(history, wait.invokedAt()))
+                                || Excuse.THROTTLED.applies(checks, isThrottled(history, wait.invokedAt(), end)),
                         wait.invokedAt(),
                         wait.operation().key(),
                         wait::toString);
         }
+    }
+
+    /** Returns whether the bandwidth is limited, and a member said that it lagged from early in a period to its end. */
+    private static boolean isThrottled(History history, double from, double to) {
+        Set<Instance> lagging = new HashSet<>();
+        for (Event<MemberWorkload.Alarms> alarms : history.events(MemberWorkload.Alarms.class)) {
+            if (alarms.at() > to) break;
+            if (!alarms.fact().kinds().contains(NodeHealth.Kind.STATE_LAGGING)) lagging.remove(alarms.instance());
+            else if (alarms.at() <= from + History.SETTLING) lagging.add(alarms.instance());
+        }
+        return history.setup().has(Option.SLOW_REPLICATION)
+                && lagging.stream().anyMatch(instance -> instance.endedAt() > to);
     }
 
     /** Returns whether as many members have crashed as now run, and neither they nor others have taken their places. */
