@@ -4,12 +4,13 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Grapevine;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tries every short sequence of crashes, graceful stops and starts on a ring with three voters. */
+/** Tries every short sequence of crashes, graceful stops, starts and partitions on a ring with three voters. */
 class RingScopeTest {
     private static final int MAX_STEPS = Boolean.getBoolean("grapevine.nightly") ? 7 : 5;
 
@@ -60,6 +61,26 @@ class RingScopeTest {
                         cluster.crash(victim);
                         monitor.awaitOwnersOutside(List.of(victim), ofSeconds(15));
                     }
+    }
+
+    /** The monitor checks that no key has two owners. There are five members, so each side could have two voters. */
+    @Test
+    @Tag("slow")
+    void noSecondRingStartsWhenAMemberMovesToTheSideOfOneThatHasReapedAll() {
+        for (int isolated = 0; isolated < 5; isolated++)
+            for (int moving = 0; moving < 5; moving++) {
+                if (moving == isolated) continue;
+                try (SimulatedCluster cluster = SimulatedCluster.of(5, 1)) {
+                    cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(20)));
+                    OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
+                    monitor.runFor(ofSeconds(7));
+                    Fault first = cluster.partition(isolated);
+                    monitor.runFor(ofSeconds(60));
+                    cluster.partition(isolated, moving);
+                    first.heal();
+                    monitor.runFor(ofSeconds(40));
+                }
+            }
     }
 
     /** A running ring changes its voters, so then only the return of both is certain to bring back a majority. */
