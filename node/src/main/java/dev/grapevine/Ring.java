@@ -62,7 +62,7 @@ public interface Ring {
 
     /** Returns whether a key has at most one owner even in a partition; see {@link RingOptions#exclusive}. */
     default boolean isExclusive() {
-        return options().expectedMembers().isPresent();
+        return options().isExclusive();
     }
 
     /**

@@ -58,7 +58,7 @@ public final class Coordination {
      */
     public static Coordination open(Grapevine node, String name, RingOptions options) {
         Wire.checkName("group name", name, MAX_NAME_BYTES);
-        if (options.expectedMembers().isEmpty())
+        if (!options.isExclusive())
             throw new IllegalArgumentException(
                     "group " + name + " needs an exclusive ring: start from RingOptions.exclusive");
         Ring ring = node.ring(GroupView.RING_PREFIX + name, options);

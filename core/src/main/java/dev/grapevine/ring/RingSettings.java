@@ -1,15 +1,23 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
+import dev.grapevine.internal.OpenRing;
 
 /**
  * How a node takes part in a ring.
  *
  * @param expected the ring's normal size, of which a majority is its quorum; 0 for a ring without a quorum
  * @param tagKey the node takes part only while it has this tag; empty for always
+ * @param graceMillis for how long a ring that this node leads runs without its arbiter
  */
-public record RingSettings(int expected, String tagKey, String tagValue, LeaseTime leaseTime, ArbiterUse arbiter) {
+public record RingSettings(
+        int expected, String tagKey, String tagValue, LeaseTime leaseTime, int graceMillis, boolean hasArbiter) {
+    /** The longest grace period. A choice: after a crash of all members, the ring stops for as long. */
+    public static final int MAX_GRACE_MILLIS = 3_600_000;
+
+    /** It covers the failover of a database. With the allowance for clock drift, newcomers wait just under a minute. */
+    private static final int DEFAULT_GRACE_MILLIS = 54_000;
+
     /** No quorum and no tag. */
     public static final RingSettings DEFAULT = of(0);
 
@@ -21,17 +29,32 @@ public record RingSettings(int expected, String tagKey, String tagValue, LeaseTi
 
     /** Returns the defaults for a ring of this expected size. */
     public static RingSettings of(int expected) {
-        return new RingSettings(expected, "", "", LeaseTime.DEFAULT, ArbiterUse.NEVER);
+        return new RingSettings(expected, "", "", LeaseTime.DEFAULT, DEFAULT_GRACE_MILLIS, false);
     }
 
-    /** Returns a copy with a different {@link #arbiter}. */
-    public RingSettings withArbiter(ArbiterUse use) {
-        return new RingSettings(expected, tagKey, tagValue, leaseTime, use);
+    public RingSettings withTag(String key, String value) {
+        return new RingSettings(expected, key, value, leaseTime, graceMillis, hasArbiter);
+    }
+
+    public RingSettings withLeaseTime(LeaseTime time) {
+        return new RingSettings(expected, tagKey, tagValue, time, graceMillis, hasArbiter);
+    }
+
+    public RingSettings withGrace(int millis) {
+        return new RingSettings(expected, tagKey, tagValue, leaseTime, millis, hasArbiter);
+    }
+
+    public RingSettings withArbiter() {
+        return new RingSettings(expected, tagKey, tagValue, leaseTime, graceMillis, true);
+    }
+
+    ArbiterUse arbiter() {
+        return hasArbiter ? ArbiterUse.WHEN_NEEDED : ArbiterUse.NEVER;
     }
 
     /** Returns these settings for a node that never has peers. */
     public RingSettings forOneMember() {
-        return new RingSettings(Math.min(expected, 1), tagKey, tagValue, leaseTime, ArbiterUse.NEVER);
+        return new RingSettings(Math.min(expected, 1), tagKey, tagValue, leaseTime, graceMillis, false);
     }
 
     boolean includes(Member member) {

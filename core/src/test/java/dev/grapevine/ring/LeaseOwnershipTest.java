@@ -241,7 +241,7 @@ class LeaseOwnershipTest {
     @Test
     void aLargeRingWithoutAQuorumReadsTheArbiterLessOften() {
         for (int id = 5; id <= 100; id++) context.members.add(FixedContext.participant(id, EXPECTED, WEIGHT));
-        ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
+        ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(), holdings, context);
         for (; context.nowNanos < LeaseTime.DEFAULT.termNanos(); context.nowNanos += MemberLease.RETRY_NANOS) advance();
         assertThat(context.arbiterCalls).isOne();
     }
@@ -302,7 +302,7 @@ class LeaseOwnershipTest {
 
     @Test
     void aNewcomerLooksForTheVotersBeforeItTurnsToTheArbiter() {
-        ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(ArbiterUse.ALWAYS), holdings, context);
+        ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(), holdings, context);
         advance();
         assertThat(context.arbiterCalls).isZero();
     }

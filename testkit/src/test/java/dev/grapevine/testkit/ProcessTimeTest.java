@@ -172,7 +172,7 @@ class ProcessTimeTest {
         };
         cluster.settings(index -> Grapevine.builder("node-" + index).arbiter(arbiter));
         for (Grapevine node : cluster.nodes())
-            node.ring("jobs", RingOptions.exclusive(2).withArbiterRequired());
+            node.ring("jobs", RingOptions.exclusive(2).withGracePeriod(Duration.ZERO));
         cluster.runFor(ofSeconds(45));
         assertThat(calls).isNotEmpty().containsOnly(ofSeconds(10));
     }

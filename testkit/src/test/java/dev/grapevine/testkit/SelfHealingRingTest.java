@@ -230,7 +230,7 @@ class SelfHealingRingTest {
     @Tag("slow")
     void forceDeletedPodsStopBeforeTheirSuccessorStarts(int pods, String why) {
         if (why.equals("one host")) tags = index -> Map.of("host", "worker-1");
-        if (why.equals("required")) options = THREE.withArbiterRequired();
+        if (why.equals("required")) options = THREE.withGracePeriod(Duration.ZERO);
         start(pods, 1);
         cluster.partition(IntStream.range(0, pods).toArray());
         reachesArbiter = index -> index == pods;

@@ -67,7 +67,7 @@ record RingReports(MemberList memberList, RingRegistry rings, Supplier<List<Ring
                 .toList();
         return new Part(
                 new RingView(view.ring(), view.epoch(), view.quorum(), view.voters(), absent),
-                ring.options().expectedMembers().orElse(0),
+                ring.options().expectedMembers().orElse(ring.isExclusive() ? 1 : 0),
                 ring.isStable(),
                 ring.ownedShare(),
                 !key.isEmpty() && ring.owns(key) ? ring.fencingToken(key).orElse(0) : -1,

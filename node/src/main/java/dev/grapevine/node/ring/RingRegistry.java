@@ -14,7 +14,6 @@ import dev.grapevine.internal.OpenRing;
 import dev.grapevine.node.health.FailingOperations;
 import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.node.tasks.Waits;
-import dev.grapevine.ring.ArbiterUse;
 import dev.grapevine.ring.Deadline;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.LeaseTime;
@@ -96,18 +95,15 @@ public final class RingRegistry implements NodeHealth.Check {
                     RejectionReason.LIMIT_EXCEEDED,
                     "cannot open ring " + name + ": a node can open at most " + rings.size()
                             + " rings; use several keys of one ring instead");
-        RingSettings settings = expectsNoPeers ? settingsOf(options).forOneMember() : settingsOf(options);
-        if (settings.arbiter() == ArbiterUse.ALWAYS && arbiter == null)
+        RingSettings settings = arbiter == null ? settingsOf(options) : settingsOf(options).withArbiter();
+        if (options.isExclusive() && options.expectedMembers().isEmpty() && arbiter == null && !expectsNoPeers)
             throw new RejectedException(
                     RejectionReason.UNSUPPORTED,
-                    "cannot open ring " + name + " with " + options + ": set an arbiter on the node's builder");
+                    "cannot open ring " + name + " with " + options + ": set an arbiter on the node's builder, or give the ring's size");
         LocalRing ring = new LocalRing(name, options, driver);
         rings.put(name, ring); // before the machine's first event for it
         try {
-            ring.open(
-                    arbiter != null && settings.arbiter() == ArbiterUse.NEVER
-                            ? settings.withArbiter(ArbiterUse.WHEN_NEEDED)
-                            : settings);
+            ring.open(expectsNoPeers ? settings.forOneMember() : settings);
         } catch (RuntimeException e) {
             rings.remove(name);
             throw e;
@@ -117,12 +113,10 @@ public final class RingRegistry implements NodeHealth.Check {
 
     private static RingSettings settingsOf(RingOptions options) {
         Map.Entry<String, String> tag = options.tag().orElse(Map.entry("", ""));
-        return new RingSettings(
-                options.expectedMembers().orElse(0),
-                tag.getKey(),
-                tag.getValue(),
-                new LeaseTime((int) options.leaseTime().toMillis()),
-                options.isArbiterRequired() ? ArbiterUse.ALWAYS : ArbiterUse.NEVER);
+        return RingSettings.of(options.isExclusive() ? options.expectedMembers().orElse(1) : 0)
+                .withTag(tag.getKey(), tag.getValue())
+                .withLeaseTime(new LeaseTime((int) options.leaseTime().toMillis()))
+                .withGrace((int) options.gracePeriod().toMillis());
     }
 
     public synchronized void expectNoPeers() {

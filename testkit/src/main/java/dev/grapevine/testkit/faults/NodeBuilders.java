@@ -72,7 +72,7 @@ final class NodeBuilders {
         if (setup.has(Option.CUSTOM_TIMES))
             options = options.withLeaseTime(
                     Duration.ofSeconds(setup.random("lease time").nextInt(2, 9)));
-        if (setup.has(Option.ARBITER_REQUIRED)) options = options.withArbiterRequired();
+        if (setup.has(Option.ARBITER_REQUIRED)) options = options.withGracePeriod(Duration.ZERO);
         return new Revision(1, options, setup.has(Option.ARBITER), Revision.Defect.NONE);
     }
 }

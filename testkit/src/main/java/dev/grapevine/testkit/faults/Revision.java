@@ -30,6 +30,6 @@ record Revision(int number, RingOptions ringOptions, boolean hasArbiter, Defect 
 
     RingOptions resized(int expectedMembers) {
         RingOptions options = RingOptions.exclusive(expectedMembers).withLeaseTime(ringOptions.leaseTime());
-        return ringOptions.isArbiterRequired() ? options.withArbiterRequired() : options;
+        return options.withGracePeriod(ringOptions.gracePeriod());
     }
 }
