@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.ring.LeaseTime;
 import dev.grapevine.ring.RingSettings;
+import dev.grapevine.stack.Arguments;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
