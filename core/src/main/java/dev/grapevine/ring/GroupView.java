@@ -9,9 +9,18 @@ import java.util.List;
  *
  * @param members all that may hold a lease, sorted; empty unless this process is one of them
  * @param tree of the members
+ * @param voters the members that vote
+ * @param absentVoters the voters that are no members, since they have lost their entries
  * @param session identifies this node's lease for as long as that has had no gap; 0 without a lease
  */
-public record GroupView(long epoch, List<String> members, MemberTree tree, OwnerTable owners, long session) {
+public record GroupView(
+        long epoch,
+        List<String> members,
+        MemberTree tree,
+        OwnerTable owners,
+        List<String> voters,
+        List<String> absentVoters,
+        long session) {
     /** What the name of a group's ring begins with. */
     public static final String RING_PREFIX = "grapevine/group/";
 
@@ -19,10 +28,16 @@ public record GroupView(long epoch, List<String> members, MemberTree tree, Owner
     public static final int EPOCH_STEP = 1 << 9;
 
     /** The view of a node that knows no configuration. */
-    public static final GroupView NONE = new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, 0);
+    public static final GroupView NONE =
+            new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, List.of(), List.of(), 0);
+
+    /** Returns whether a majority of the voters are members. Any two such epochs with the same voters share a member. */
+    public boolean hasMajority() {
+        return voters.size() > absentVoters.size();
+    }
 
     /** Returns this view after the lease has ended. */
     public GroupView withoutSession() {
-        return new GroupView(epoch, members, tree, owners, 0);
+        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0);
     }
 }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Derives this node's slots from the configuration and its lease, and reports what its entry should become. */
@@ -41,8 +42,10 @@ final class LeaseHolder {
     private long grantedUntilNanos; // by enough voters to keep the entry
     private long resignNanos = Long.MAX_VALUE;
     private boolean isResigning;
-    private List<String> members = List.of(); // this and the next are derived once a group asks
+    private List<String> members = List.of(); // this and the next three are derived once a group asks
     private MemberTree tree = MemberTree.EMPTY;
+    private List<String> voters = List.of();
+    private List<String> absentVoters = List.of();
     private long session;
     private long lastSession;
 
@@ -68,6 +71,8 @@ final class LeaseHolder {
         configuration = next;
         members = List.of();
         tree = MemberTree.EMPTY;
+        voters = List.of();
+        absentVoters = List.of();
         weight = entry == null ? OwnershipStrategy.ABSENT : entry.weight();
         lastSince = next.lastSince();
         isSettled = next.entries().stream().allMatch(other -> other.released() >= lastSince);
@@ -254,7 +259,16 @@ final class LeaseHolder {
         if (entry != null && members.isEmpty()) {
             members = configuration.entries().stream().map(Entry::name).toList();
             tree = new MemberTree(configuration.entries(), ~configuration.firstEpoch(), limits);
+            voters = voterNames(voter -> configuration.entry(voter.id()) != null);
+            absentVoters = voterNames(voter -> configuration.entry(voter.id()) == null);
         }
-        return new GroupView(configuration.epoch(), members, tree, table, session);
+        return new GroupView(configuration.epoch(), members, tree, table, voters, absentVoters, session);
+    }
+
+    private List<String> voterNames(Predicate<Configuration.Process> filter) {
+        return configuration.voters().stream()
+                .filter(filter)
+                .map(Configuration.Process::name)
+                .toList();
     }
 }

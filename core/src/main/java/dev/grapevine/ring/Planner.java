@@ -89,8 +89,9 @@ final class Planner {
         List<Entry> entries = List.copyOf(byName.values());
         int targetVoters = current.targetVoters();
         List<Process> voters = current.voters();
-        if (current.voters().stream().anyMatch(this::isLeaving)
-                || entries.stream().noneMatch(entry -> overdue.contains(entry.id()))) {
+        if (canHandOver(entries)
+                && (current.voters().stream().anyMatch(this::isLeaving)
+                        || entries.stream().noneMatch(entry -> overdue.contains(entry.id())))) {
             if (!entries.isEmpty()) targetVoters = targetVotersFor(entries);
             voters = voters(targetVoters, byName, overdue, reachable);
         }
@@ -131,6 +132,15 @@ final class Planner {
         }
         for (Entry entry : entries) rivals.remove(entry.id());
         return rivals.size() > Configuration.MAX_ENTRIES ? Configuration.ANYONE : List.copyOf(rivals);
+    }
+
+    /** A majority of the voters has a group's records. Only members can pass them on, and those that leave have done so. */
+    private boolean canHandOver(List<Entry> entries) {
+        List<Process> members = processes(entries);
+        return current.voters().stream()
+                        .filter(voter -> members.contains(voter) || isLeaving(voter))
+                        .count()
+                >= current.paxosQuorum();
     }
 
     private boolean isLeaving(Process voter) {

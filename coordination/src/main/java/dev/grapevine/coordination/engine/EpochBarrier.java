@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In a small group an owner asks each member. In a large one that would take N² messages, so the set of members whose
  * hand-over has been acked travels up and down the tree. A silent parent needs no way around it: all must wait for it anyway.
+ *
+ * <p>Members without a majority of the voters may all have missed a reservation, so their barrier never completes.
  */
 final class EpochBarrier {
     /** How often an incomplete set is passed on, which only serves to name who is missing. */
@@ -20,6 +22,7 @@ final class EpochBarrier {
 
     private final Group group;
     private final MemberTree tree;
+    private final List<String> awaitedVoters;
     private final MemberTree.@Nullable Node self; // null in a small group
     private final Convergecast arrivals;
     private long wantedNanos = Long.MAX_VALUE;
@@ -28,12 +31,13 @@ final class EpochBarrier {
     EpochBarrier(Group group) {
         this.group = group;
         tree = group.view.tree();
+        awaitedVoters = group.awaitedVoters();
         self = tree.isFlat() ? null : tree.node(group.self);
         arrivals = new Convergecast(tree.all(), HOP_NANOS);
     }
 
     boolean isComplete() {
-        return arrivals.isComplete();
+        return arrivals.isComplete() && awaitedVoters.isEmpty();
     }
 
     /** Returns whether this node may decide about its keys. An owner that never calls this asks nobody. */
@@ -91,7 +95,7 @@ final class EpochBarrier {
     List<String> missing() {
         for (MemberTree.Node node = self; node != null && node.depth() > 0; node = tree.node(node.parent()))
             if (arrivals.awaited().get(tree.position(node.parent()))) return List.of(node.parent());
-        List<String> missing = new ArrayList<>();
+        List<String> missing = new ArrayList<>(awaitedVoters);
         BitSet awaited = arrivals.awaited();
         for (int at; (at = awaited.nextSetBit(0)) >= 0; awaited.andNot(tree.subtree(at)))
             missing.add(tree.peer(at).name());

@@ -101,6 +101,11 @@ final class Group {
         return Collections.binarySearch(view.members(), name) >= 0;
     }
 
+    /** Returns the voters that are no members if they are too many. The next epochs will admit those that respond. */
+    List<String> awaitedVoters() {
+        return view.hasMajority() ? List.of() : view.absentVoters();
+    }
+
     static int slotOf(String key) {
         return Slots.of(key, 0);
     }

@@ -61,7 +61,10 @@ final class RegisterReads {
         this.group = group;
     }
 
-    /** Asks all members. Calls back once all have answered, and never if the epoch ends first or this node is no member. */
+    /**
+     * Asks all members. Calls back once all have answered, and never if the epoch ends first, this node is no member, or the
+     * members lack a majority of the voters.
+     */
     Answers start(List<Register> written, List<String> keys, Consumer<Clocks> onDone) {
         MemberTree tree = group.view.tree();
         Answers answers = new Answers(tree.all(), some -> {
@@ -71,7 +74,8 @@ final class RegisterReads {
                 some.ask(some.missing(), written, keys, 0);
             }
         });
-        answers.ask(tree.top(), written, keys, tree.isFlat() ? 0 : Read.MAX_SUBTREE_MILLIS);
+        if (group.view.hasMajority())
+            answers.ask(tree.top(), written, keys, tree.isFlat() ? 0 : Read.MAX_SUBTREE_MILLIS);
         return answers;
     }
 

@@ -9,10 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Replicates {@link Register}s by writing to all members of the epoch, and reading from all. A majority would not do: with an
  * arbiter, any one member can carry the group on. A member that fails delays both until the ring has dropped it.
+ *
+ * <p>Both also wait for an epoch whose members include a majority of the voters. So a read meets every earlier write, even if
+ * all members have changed in between. A new voter gets all registers from the other voters.
  */
 public final class Registers {
     private static final int MAX_REGISTERS = Group.MAX_REQUESTS;
@@ -61,7 +65,7 @@ public final class Registers {
         /** Called at the timeout. */
         @Override
         public void run() {
-            fail(Failure.unanswered(answers.missing()));
+            fail(Failure.unanswered(group.view.hasMajority() ? answers.missing() : group.awaitedVoters()));
         }
 
         void fail(Failure failure) {
@@ -83,6 +87,7 @@ public final class Registers {
 
     private final RegisterReads reads;
     private final Consumer<String> onRead;
+    private List<Owner> fellowVoters = List.of(); // empty unless this node votes
 
     /** @param onRead gets the keys that any member reads */
     Registers(Group group, Consumer<String> onRead) {
@@ -155,20 +160,25 @@ public final class Registers {
         });
     }
 
-    /** A write reaches the whole preference list or is never acked. What this node owes those owners of the version before, it still owes. */
+    /** A write reaches all recipients or is never acked. What this node owes those owners of the version before, it still owes. */
     private void onWritten(Register register) {
         Stored before = stored.get(register.key());
         merge(register);
         Stored after = stored.get(register.key());
         if (after == null) return;
-        after.served = before == null ? preferenceList(register.key()) : before.served;
+        after.served = before == null ? recipients(register.key()) : before.served;
         after.serving = before == null ? after.served : before.serving;
     }
 
-    private List<Owner> preferenceList(String key) {
-        return group.view.owners().owners(Group.slotOf(key), PREFERENCE_LIST_SIZE).stream()
-                .map(name -> new Owner(name, group.since(name)))
-                .toList();
+    /** Returns the members that this node owes a copy: the first owners of the key, and the voters if it is one. */
+    private List<Owner> recipients(String key) {
+        Stream<Owner> first = group.view.owners().owners(Group.slotOf(key), PREFERENCE_LIST_SIZE).stream()
+                .map(this::owner);
+        return Stream.concat(first, fellowVoters.stream()).distinct().toList();
+    }
+
+    private Owner owner(String name) {
+        return new Owner(name, group.since(name));
     }
 
     private void sendCopy(String to, String key) {
@@ -183,8 +193,10 @@ public final class Registers {
     void onEpoch() {
         reads.onEpoch();
         if (group.view.members().isEmpty()) return;
+        List<String> voters = group.view.voters();
+        fellowVoters = voters.contains(group.self) ? voters.stream().map(this::owner).toList() : List.of();
         stored.forEach((key, copy) -> {
-            copy.serving = preferenceList(key);
+            copy.serving = recipients(key);
             for (Owner owner : copy.serving) if (!copy.served.contains(owner)) sendCopy(owner.name, key);
         });
         if (!rounds.isEmpty()) CoverageProbe.ROUND_RESTARTED.hit();

@@ -24,6 +24,8 @@ class GroupMachineTest {
             List.of("a", "b"),
             new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0, Limits.DEFAULT),
             new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
+            List.of("a", "b"),
+            List.of(),
             1);
 
     private record Peer(String name, long id, int zone, long since) implements MemberTree.Peer {}

@@ -1,0 +1,83 @@
+package dev.grapevine.coordination;
+
+import static dev.grapevine.coordination.Groups.group;
+import static dev.grapevine.coordination.Groups.start;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.testkit.Fault;
+import dev.grapevine.testkit.GrapevineTest;
+import dev.grapevine.testkit.SimulatedCluster;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+
+/** Jobs' records and reservations pass from one epoch to the next through a majority of the three voters. */
+class RecordsWithoutArbiterTest {
+    /** Cuts everybody off from everybody until all have given up their places, and heals that along with an earlier fault. */
+    private static void isolateAllAndHeal(SimulatedCluster cluster, Fault earlier) {
+        List<Fault> faults =
+                IntStream.range(0, cluster.size()).mapToObj(cluster::partition).toList();
+        cluster.runFor(ofSeconds(10).plusMillis(cluster.random().nextInt(1_000)));
+        faults.forEach(Fault::heal);
+        earlier.heal();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 4)
+    @Tag("slow")
+    void aVoterThatHasMissedRunsAndReturnsFirstRepeatsNone(SimulatedCluster cluster) {
+        start(cluster);
+        List<Instant> runs = new ArrayList<>();
+        cluster.deploy(node -> group(node)
+                .jobs()
+                .schedule("j", Schedule.fixedRate(ofSeconds(5)), run -> runs.add(run.scheduledTime())));
+        cluster.runFor(ofSeconds(2));
+        Fault first = cluster.partition(0);
+        cluster.runFor(ofSeconds(12));
+        isolateAllAndHeal(cluster, first);
+        int before = runs.size();
+        cluster.runFor(ofSeconds(8));
+        assertThat(runs).doesNotHaveDuplicates().hasSizeGreaterThan(before);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aVoterThatHasMissedAReservationAndReturnsFirstRespectsIt(SimulatedCluster cluster) {
+        start(cluster);
+        Fault first = cluster.partition(0);
+        CompletableFuture<Lease> waiting = reserveWithout(cluster, 0);
+        isolateAllAndHeal(cluster, first);
+        assertOnlyOtherLocksAreFree(cluster, waiting);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 4)
+    @Tag("slow")
+    void membersThatHaveMissedAReservationDoNotReplaceTheVotersThatKnowOfIt(SimulatedCluster cluster) {
+        start(cluster);
+        cluster.add();
+        cluster.add();
+        cluster.runFor(ofSeconds(2));
+        Fault first = cluster.partition(3, 4);
+        CompletableFuture<Lease> waiting = reserveWithout(cluster, 3);
+        isolateAllAndHeal(cluster, first);
+        assertOnlyOtherLocksAreFree(cluster, waiting);
+    }
+
+    /** Reserves a lock once a member that is cut off has lost its place, and lets that member wait for the lock. */
+    private static CompletableFuture<Lease> reserveWithout(SimulatedCluster cluster, int cutOff) {
+        cluster.runFor(ofSeconds(6));
+        try (Lease lease = group(cluster, 1).lock("l").acquire(ofSeconds(10)).join()) {
+            lease.reserve(ofHours(1)).join();
+        }
+        return group(cluster, cutOff).lock("l").acquire(ofHours(2));
+    }
+
+    private static void assertOnlyOtherLocksAreFree(SimulatedCluster cluster, CompletableFuture<Lease> waiting) {
+        cluster.runFor(ofSeconds(8));
+        assertThat(waiting).isNotDone();
+        assertThat(group(cluster, 0).lock("other").tryAcquire().join()).isPresent();
+    }
+}
