@@ -36,7 +36,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     private static final long MS = 1_000_000;
 
     /** A node that has not run for this long claims its slots again. A choice: about the fastest failure detection. */
-    private static final long VALID_NANOS = 1_500 * MS;
+    static final long VALID_NANOS = 1_500 * MS;
 
     private static final long REFRESH_NANOS = VALID_NANOS / 3; // so that a pause of under a second costs no keys
 

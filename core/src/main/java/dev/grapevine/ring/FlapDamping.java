@@ -5,8 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps a member that loses its keys again and again from taking them back each time, like route flap damping (RFC
- * 2439). It takes the weight 0 until it has been steady for twice the longest interval between its recent losses.
+ * Takes the keys from a member that is unresponsive again and again, like route flap damping (RFC 2439). A flap is a long
+ * pause, or a silence that has cost the member its keys. From the second flap on, the member announces that it is
+ * unsteady. From the third, it takes the weight 0 if enough others are steady. Both last until it has not flapped for
+ * twice the longest interval between its recent flaps.
  */
 final class FlapDamping {
     private static final int FLAPS = 3;
@@ -14,34 +16,56 @@ final class FlapDamping {
     private static final long WINDOW_NANOS = 300_000_000_000L;
     // A choice between moving keys less often and leaving a recovered member idle.
     private static final long MIN_HOLD_DOWN_NANOS = 60_000_000_000L;
+    // A process that is starting stalls for reasons that pass.
+    private static final long START_UP_NANOS = MIN_HOLD_DOWN_NANOS / 2;
+    // So the same pauses count in every kind of ring.
+    private static final long LONG_PAUSE_NANOS = ClaimOwnership.VALID_NANOS;
 
     private final List<Long> flapNanos = new ArrayList<>();
-    private int seenFlaps;
-    private long untilNanos;
+    private int seenLosses;
+    private long unsteadyUntilNanos;
+    private long suppressedUntilNanos;
+    private RingMembers counted = RingMembers.NONE;
+    private boolean othersSuffice; // among those
+
+    void onPause(long pauseNanos, long nowNanos) {
+        if (pauseNanos >= LONG_PAUSE_NANOS) onFlap(nowNanos);
+    }
 
     /**
      * Returns whether this node should own nothing for now.
      *
-     * @param flaps see {@link OwnershipStrategy#flaps}
+     * @param losses see {@link OwnershipStrategy#flaps}
      */
-    boolean isSuppressed(int flaps, RingMembers members, RingContext context) {
-        long now = context.nowNanos();
-        if (flaps != seenFlaps) onFlap(now);
-        seenFlaps = flaps;
-        if (now < untilNanos && !othersSuffice(members, context.selfName())) {
-            untilNanos = now;
-            flapNanos.clear();
-        }
-        return now < untilNanos;
+    @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
+    boolean isSuppressed(int losses, RingMembers members, RingContext context) {
+        if (losses != seenLosses) onFlap(context.nowNanos());
+        seenLosses = losses;
+        if (context.nowNanos() >= suppressedUntilNanos) return false;
+        if (members != counted) othersSuffice = othersSuffice(members, context.selfName());
+        counted = members;
+        return othersSuffice;
+    }
+
+    /** Returns whether others should not count on this node to take over their keys. */
+    boolean isUnsteady(long nowNanos) {
+        return nowNanos < unsteadyUntilNanos;
     }
 
     private void onFlap(long now) {
+        // A pause and the loss of keys that it causes are one flap.
+        boolean isSame = !flapNanos.isEmpty() && now - flapNanos.getLast() < LONG_PAUSE_NANOS;
+        if (isSame || now < START_UP_NANOS) return;
         flapNanos.removeIf(nanos -> now - nanos > WINDOW_NANOS);
         flapNanos.add(now);
+        if (flapNanos.size() == 1) return;
+        long longest = 0;
+        for (int i = 1; i < flapNanos.size(); i++) longest = Math.max(longest, flapNanos.get(i) - flapNanos.get(i - 1));
+        unsteadyUntilNanos = now + Math.max(MIN_HOLD_DOWN_NANOS, 2 * longest);
         if (flapNanos.size() < FLAPS) return;
-        long longest = Math.max(now - flapNanos.get(1), flapNanos.get(1) - flapNanos.removeFirst());
         CoverageProbe.RING_MEMBER_DAMPED.hit();
-        untilNanos = now + Math.max(MIN_HOLD_DOWN_NANOS, 2 * longest);
+        flapNanos.removeFirst();
+        suppressedUntilNanos = unsteadyUntilNanos;
     }
 
     /** If most members flap, the cause is not theirs, and the rest must not get all keys. */
@@ -49,9 +73,11 @@ final class FlapDamping {
         long willing = members.live().stream()
                 .filter(live -> RingMembers.weight(live.member()) > 0)
                 .count();
-        long owning = members.live().stream()
-                .filter(live -> live.ring().weight() > 0 && !live.name().equals(self))
+        long steadyOwners = members.live().stream()
+                .filter(live -> live.ring().weight() > 0
+                        && !live.ring().isUnsteady()
+                        && !live.name().equals(self))
                 .count();
-        return 2 * owning >= Math.max(1, willing);
+        return 2 * steadyOwners >= Math.max(1, willing);
     }
 }

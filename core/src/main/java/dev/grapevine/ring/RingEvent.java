@@ -29,7 +29,7 @@ public sealed interface RingEvent extends Event {
             implements RingEvent {
         static final String NOT_EXCLUSIVE = "is not exclusive";
         static final String DAMPED =
-                "gives this node no keys for now, because it keeps losing them: look for pauses and packet loss";
+                "gives this node no keys for now, because it is often unresponsive: look for pauses and packet loss";
 
         /** Returns whether the warning needs an operator. With the other two, the ring works as it should. */
         public boolean isMisconfigured() {

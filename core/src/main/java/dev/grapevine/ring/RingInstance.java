@@ -34,6 +34,7 @@ final class RingInstance {
     private Goal goal = new Goal(OwnershipStrategy.ABSENT, 0);
     private boolean isLeaving;
     private boolean isSuppressed;
+    private boolean isUnsteady;
     private boolean isDraining;
     private GroupView publishedGroup = GroupView.NONE;
     private RingEvent.@Nullable Changed published;
@@ -83,6 +84,10 @@ final class RingInstance {
         ownership.onMemberChanged(change);
     }
 
+    void onPause(long pauseNanos, long nowNanos) {
+        damping.onPause(pauseNanos, nowNanos);
+    }
+
     /** Notes that this node's own record is about to change. */
     void onAnnouncement() {
         membersChanged = true;
@@ -93,6 +98,7 @@ final class RingInstance {
     void advance(RingContext context, Consumer<Event> events) {
         boolean wasSuppressed = isSuppressed;
         isSuppressed = damping.isSuppressed(ownership.flaps(), members, context);
+        isUnsteady = damping.isUnsteady(context.nowNanos());
         if (self != context.node().self() || isSuppressed != wasSuppressed) {
             self = context.node().self();
             boolean takesPart = !isLeaving && settings.includes(self);
@@ -172,7 +178,7 @@ final class RingInstance {
     @Nullable
     OpenRing announcement(long id) {
         int weight = ownership.announcedWeight();
-        return weight == OwnershipStrategy.ABSENT ? null : new OpenRing(id, settings.expected(), weight);
+        return weight == OwnershipStrategy.ABSENT ? null : new OpenRing(id, settings.expected(), weight, isUnsteady);
     }
 
     long nextDeadlineNanos() {

@@ -65,6 +65,10 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 context.advance(ring);
             }
             case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change);
+            case Input.MembershipChanged(MembershipEvent.Paused paused) -> {
+                for (RingInstance ring : rings.values()) ring.onPause(paused.pauseNanos(), node.nowNanos());
+                advanceAll(Long.MAX_VALUE, node, effects);
+            }
             case Input.MembershipChanged(MembershipEvent other) -> advanceAll(Long.MAX_VALUE, node, effects);
             case Input.ClockJumped(long nanos) -> advanceAll(Long.MAX_VALUE, node, effects);
             case Input.Tick() -> advanceAll(node.nowNanos(), node, effects);

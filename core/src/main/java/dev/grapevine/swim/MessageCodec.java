@@ -32,7 +32,8 @@ final class MessageCodec {
     private static final List<Update.Left.Cause> CAUSES = List.of(Update.Left.Cause.values());
     private static final Address ADDRESS = Address.loopback(1);
     private static final Member MEMBER = new Member("-", 0, 0, Status.ALIVE, ADDRESS, Tags.NONE, 1, 1);
-    private static final OpenRing RING = new OpenRing(0, 0, 0);
+    private static final OpenRing RING = new OpenRing(0, 0, 0, false);
+    private static final int UNSTEADY = OpenRing.MAX_WEIGHT + 1; // added to the weight, so that steady members pay no byte
     private static final int HAS_RINGS = 0x80; // in a member's status byte
     private static final int HAS_ALTERNATE = 0x40;
     private static final int STATUS_MASK = 0x3F;
@@ -230,10 +231,10 @@ final class MessageCodec {
 
     private static OpenRing ring(RingMembership entry, Fields f) {
         OpenRing ring = (OpenRing) entry;
-        return new OpenRing(
-                f.u48(ring.id()),
-                f.varint(ring.expected(), 0, OpenRing.MAX_EXPECTED),
-                f.varint(ring.weight(), 0, OpenRing.MAX_WEIGHT));
+        long id = f.u48(ring.id());
+        int expected = f.varint(ring.expected(), 0, OpenRing.MAX_EXPECTED);
+        int weight = f.varint(ring.weight() + (ring.isUnsteady() ? UNSTEADY : 0), 0, UNSTEADY + OpenRing.MAX_WEIGHT);
+        return new OpenRing(id, expected, weight % UNSTEADY, weight >= UNSTEADY);
     }
 
     private static List<Member> members(List<Member> members, Fields f, UnaryOperator<Member> onMember) {

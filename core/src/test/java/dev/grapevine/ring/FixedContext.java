@@ -24,7 +24,7 @@ final class FixedContext implements RingContext, ProtocolContext {
     private final RandomGenerator random = Members.random(1);
 
     static Member participant(int id, int expected, int weight) {
-        return Members.member(id).withRings(List.of(new OpenRing(RING, expected, weight)));
+        return Members.member(id).withRings(List.of(new OpenRing(RING, expected, weight, false)));
     }
 
     RingMembers ringMembers() {
