@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * and are called concurrently. A call is interrupted after ten seconds. In the testkit they block in virtual time,
  * with {@code cluster.runFor}. {@link Object#toString} names the arbiter in logs and health.
  *
- * <p>A key is {@code CLUSTER/RING}, with any characters. A value is one line of at most 2,000 ASCII characters, and is
- * never written twice.
+ * <p>A key names a ring or a job. It has any characters, and is as long as their names, so it can exceed 1,000 bytes. A
+ * value is one line of at most 2,000 ASCII characters, and is never written twice.
  */
 public interface Arbiter {
     /**

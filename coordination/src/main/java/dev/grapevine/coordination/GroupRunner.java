@@ -4,11 +4,13 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.RpcMethod;
+import dev.grapevine.coordination.engine.ArbiterJobStore;
 import dev.grapevine.coordination.engine.Frame;
 import dev.grapevine.coordination.engine.GroupMachine;
 import dev.grapevine.coordination.engine.Register;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.RingCommand;
+import dev.grapevine.runtime.ArbiterRecords;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.wire.Fields;
@@ -55,12 +57,15 @@ final class GroupRunner implements GroupMachine.Output {
         this.ring = ring;
         driver = ExtensionHost.of(node).driver();
         rpc = node.rpc().method(ring.name(), FRAMES, FRAMES);
+        ArbiterRecords arbiter = ExtensionHost.of(node).arbiterRecords();
         machine = new GroupMachine(
                 node.name(),
                 ExtensionHost.of(node).heapBytes(),
                 ExtensionHost.of(node).limits(),
                 driver.nowNanos(),
-                new ReplicatedJobStore(node, ring.name(), this::later),
+                arbiter == null
+                        ? new ReplicatedJobStore(node, ring.name(), this::later)
+                        : new ArbiterJobStore(new JobRecordCalls(this, group, arbiter)),
                 this);
     }
 

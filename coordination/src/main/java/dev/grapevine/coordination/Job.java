@@ -169,14 +169,7 @@ public final class Job {
                     NodeHealth.Kind.JOB_OVERDUE,
                     List.of(name),
                     "job " + name + " has been due for " + overdueMillis / 1_000 + " s: "
-                            + runner.ring
-                                    .unavailableReason()
-                                    .orElse(
-                                            record.isRunning()
-                                                    ? "an earlier run on "
-                                                            + attempts.getFirst()
-                                                                    .member() + " has not ended"
-                                                    : "compare the members' clocks, and check their health")));
+                            + runner.ring.unavailableReason().orElse(whyOverdue(record))));
         }
         if (table.control(name).isPaused()) return;
         attempts.stream()
@@ -187,6 +180,18 @@ public final class Job {
                         NodeHealth.Kind.JOB_FAILING,
                         List.of(name),
                         "job " + name + " has failed on " + last.member() + ": " + last.error())));
+    }
+
+    private String whyOverdue(JobRecord record) {
+        if (!storeError().isEmpty()) return storeError();
+        return record.isRunning()
+                ? "an earlier run on " + record.attempts().getFirst().member() + " has not ended"
+                : "compare the members' clocks, and check their health";
+    }
+
+    /** Called during an input of the machine. */
+    String storeError() {
+        return machine.storeError();
     }
 
     private boolean isFinal(JobRecord.Attempt attempt) {
@@ -205,12 +210,12 @@ public final class Job {
         public void onStart(JobRecord.Attempt attempt, Acquisition lock, byte[] triggerHeaders) {
             Execution run = new Execution(runner, attempt, lock.session());
             execution = run;
+            Runnable start = () -> runner.driver.executor().execute(() -> execute(run, triggerHeaders));
+            if (ExtensionHost.of(runner.node).hasArbiter()) runner.later(start);
             // With a data directory, the claim survives a crash of all members. Without one the flush fails at once.
-            runner.later(() -> runner.node
-                    .state()
-                    .flush(RECORDING_TIMEOUT)
-                    .whenComplete(
-                            (done, error) -> runner.driver.executor().execute(() -> execute(run, triggerHeaders))));
+            else
+                runner.later(
+                        () -> runner.node.state().flush(RECORDING_TIMEOUT).whenComplete((done, error) -> start.run()));
         }
 
         @Override

@@ -25,11 +25,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
  *         run -> invoices.send(run.scheduledTime(), run.fencingToken()));
  * }</pre>
  *
- * <p>All members record an occurrence before it starts. So it starts twice only if the job has {@linkplain JobOptions#retries
- * retries}, if the group goes on without anybody who has that record, or if its clocks are set back by more than three hours.
+ * <p>All members record an occurrence before it starts, and so does the {@link dev.grapevine.Arbiter} if there is one. So it starts
+ * twice only if the job has {@linkplain JobOptions#retries retries}, if a group without an arbiter goes on after its voters have lost
+ * that record, or if its clocks are set back by more than three hours. While the arbiter's store is down, no run starts.
  *
  * <p>Futures fail with {@link RejectedException} if there is no such job or the node is leaving, and with {@link
- * ClusterTimeoutException} if the group does not respond for 30 s; the change may then still happen. Thread-safe.
+ * ClusterTimeoutException} if the group or its arbiter does not respond for 30 s; the change may then still happen. Thread-safe.
  */
 public final class Jobs {
     private static final int MAX_JOBS = 4_096;
@@ -86,7 +87,7 @@ public final class Jobs {
      * Asks for one more run, also of a paused job. It starts within a second, or after the run that is under way. Requests that come
      * before its start share it.
      *
-     * @return completes when all members know of the request
+     * @return completes when all members know of the request, and the arbiter if there is one
      */
     public CompletableFuture<Void> trigger(String job) {
         return ExtensionHost.of(runner.node)

@@ -4,6 +4,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.DecodingException;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.coordination.engine.Failure;
 import dev.grapevine.coordination.engine.JobStore;
 import dev.grapevine.coordination.engine.Register;
 import dev.grapevine.runtime.ExtensionHost;
@@ -12,8 +13,9 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
-/** Keeps the registers of jobs in an LWW map, which counts as control data. */
+/** Keeps the registers of jobs in an LWW map, which counts as control data. It is for a node without an arbiter. */
 final class ReplicatedJobStore implements JobStore {
     private final Grapevine node;
     private final LwwMap<Register> map;
@@ -50,8 +52,18 @@ final class ReplicatedJobStore implements JobStore {
     }
 
     @Override
+    public void read(String key, Runnable onDone, Consumer<Failure> onFailure) {
+        onDone.run();
+    }
+
+    @Override
+    public void write(Register previous, Register next, Runnable onDone, Consumer<Failure> onFailure) {
+        put(next);
+        onDone.run();
+    }
+
     @SuppressWarnings("FutureReturnValueIgnored") // the node reports a failure, and the machine repairs it
-    public void put(Register register) {
+    private void put(Register register) {
         afterInput.execute(() -> {
             if (register.timeToLiveNanos() > Register.FOREVER_NANOS / 100) map.put(register.key(), register);
             else

@@ -9,6 +9,7 @@ import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.ring.GroupView;
+import dev.grapevine.runtime.ArbiterRecords;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.runtime.Spans;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Gives the {@link Extensions} of a node what they need of it. */
 record LocalExtensionHost(
@@ -30,7 +32,7 @@ record LocalExtensionHost(
         Suspension suspension,
         long heapBytes,
         Limits limits,
-        boolean hasArbiter,
+        @Nullable ArbiterRecords arbiterRecords,
         boolean hasSeeds)
         implements ExtensionHost {
     @Override

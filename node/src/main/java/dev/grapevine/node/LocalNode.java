@@ -47,6 +47,7 @@ import dev.grapevine.node.metrics.LocalMeters;
 import dev.grapevine.node.query.LocalQuery;
 import dev.grapevine.node.readiness.Readiness;
 import dev.grapevine.node.ring.ArbiterCalls;
+import dev.grapevine.node.ring.LocalArbiterRecords;
 import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.rpc.LocalRpc;
 import dev.grapevine.node.rumor.Rumors;
@@ -231,7 +232,10 @@ final class LocalNode implements Grapevine {
                 suspension,
                 config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes()),
                 machine.settings().protocols().limits(),
-                config.arbiter != null,
+                config.arbiter == null
+                        ? null
+                        : new LocalArbiterRecords(
+                                config.arbiter, config.get(SettingTable.CLUSTER), driver, blocking, meters),
                 !config.seeds().isEmpty() || !config.seedProviders.isEmpty());
         ManagementHandler requests = new ManagementHandler(
                 driver, management, machine.settings(), !config.get(SettingTable.DISABLE_INSPECTION));

@@ -7,6 +7,7 @@ import dev.grapevine.ring.GroupView;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** What Grapevine's optional modules need of a node beyond its public API. Thread-safe. */
 public interface ExtensionHost {
@@ -42,7 +43,13 @@ public interface ExtensionHost {
     boolean hasSynced();
 
     /** Returns whether the node was built with an arbiter. */
-    boolean hasArbiter();
+    default boolean hasArbiter() {
+        return arbiterRecords() != null;
+    }
+
+    /** Returns the records of the node's arbiter; null without one. */
+    @Nullable
+    ArbiterRecords arbiterRecords();
 
     /** Returns whether the node was built with seeds or a seed provider. */
     boolean hasSeeds();

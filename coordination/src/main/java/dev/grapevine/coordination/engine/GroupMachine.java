@@ -198,6 +198,7 @@ public final class GroupMachine {
         onView(GroupView.NONE);
         limits.close();
         registers.close();
+        jobs.retries.close();
     }
 
     public boolean hasLease() {

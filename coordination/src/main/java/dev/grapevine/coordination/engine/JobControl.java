@@ -31,6 +31,15 @@ public record JobControl(boolean isPaused, long resumed, long triggered, byte[] 
         return attempt.of().isTriggered() && attempt.of().scheduled() == triggered ? triggerHeaders : Headers.NONE;
     }
 
+    JobControl withoutHeaders() {
+        return new JobControl(isPaused, resumed, triggered, Headers.NONE);
+    }
+
+    /** Returns for how long members keep it. */
+    long retentionNanos() {
+        return isPaused ? Register.FOREVER_NANOS : JobRecord.RETENTION_NANOS;
+    }
+
     JobControl after(Action action, byte[] headers, JobRecord record, long now) {
         return switch (action) {
             case TRIGGER ->

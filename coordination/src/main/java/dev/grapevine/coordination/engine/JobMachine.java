@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One job on one member. When an attempt is due it takes the job's lock, reads the record, claims the attempt in it, runs it,
  * records the outcome and releases the lock. Other members wait for the lock meanwhile, so one of them learns if the run is lost.
+ *
+ * <p>A claim goes to the {@link JobStore} and then to all members, and a member loads the record from the store whenever its
+ * lease begins. So the holder of the lock knows of every attempt that has started: it was a member then, or has loaded the claim
+ * since. A member whose store fails withdraws its claim, and leaves the job to others until it has repaired the store's copy.
  */
 public final class JobMachine {
 
@@ -33,6 +37,7 @@ public final class JobMachine {
 
     private enum Phase {
         IDLE,
+        LOADING,
         LOCKING,
         READING,
         CLAIMING,
@@ -56,6 +61,11 @@ public final class JobMachine {
     private JobRecord unclaimed = JobRecord.NONE;
     private long readNanos;
     private long notBeforeNanos;
+    private long loadedSession;
+    private long loadNanos; // the earliest time for the next try
+    private boolean needsRepair;
+    private String storeError = "";
+    private int pendingWrites;
     private boolean hasAnnouncedSchedule;
     private boolean isStopped;
 
@@ -76,6 +86,10 @@ public final class JobMachine {
     void check() {
         if (phase != Phase.IDLE || isStopped || table.isSuspended || !table.store.isReady() || !group.hasLease())
             return;
+        if (needsRepair || !isLoaded()) {
+            if (group.nowNanos >= loadNanos) load();
+            return;
+        }
         long waitNanos = Math.max(
                 notBeforeNanos - group.nowNanos,
                 Math.min(millisUntilWork(), GroupClock.MAX_SKEW_MILLIS) * NANOS_PER_MILLI);
@@ -106,6 +120,44 @@ public final class JobMachine {
         });
     }
 
+    private boolean isLoaded() {
+        return loadedSession == group.view.session();
+    }
+
+    private void load() {
+        phase = Phase.LOADING;
+        long session = group.view.session();
+        Runnable onDone = () -> {
+            phase = Phase.IDLE;
+            loadedSession = session;
+            needsRepair = false;
+            storeError = "";
+            check();
+        };
+        Consumer<Failure> onFailure = failure -> {
+            phase = Phase.IDLE;
+            onStoreFailed(failure);
+        };
+        table.load(name, needsRepair ? () -> table.repair(name, onDone, onFailure) : onDone, onFailure);
+    }
+
+    /** Called if the store may lack the latest version. */
+    void repairStore() {
+        needsRepair = true;
+        check();
+    }
+
+    private void onStoreFailed(Failure failure) {
+        needsRepair = true;
+        storeError = failure.message();
+        loadNanos = group.nowNanos + StoreRetries.DELAY_NANOS;
+    }
+
+    /** Returns why the store keeps this member from running the job; empty if it does not. */
+    public String storeError() {
+        return group.hasLease() ? storeError : "";
+    }
+
     /** Judges by this node's copy and clock. */
     private long millisUntilWork() {
         JobRecord record = table.record(name);
@@ -122,7 +174,7 @@ public final class JobMachine {
         Invariant.check(
                 phase == Phase.LOCKING && lock().state == Acquisition.State.HELD,
                 "a job's record is read under its lock");
-        if (millisUntilWork() > 0) {
+        if (!isLoaded() || millisUntilWork() > 0) {
             release();
             return;
         }
@@ -152,8 +204,7 @@ public final class JobMachine {
         unclaimed = catchUp(stored, control, now);
         JobRecord claimed = policy.start(unclaimed, control, now, group.self, lock().token);
         if (claimed.isRunning()) {
-            phase = Phase.CLAIMING;
-            write(claimed, () -> run(claimed.attempts().getFirst(), control));
+            claim(claimed, control);
             return;
         }
         // This node's clock may be ahead of the others.
@@ -187,8 +238,24 @@ public final class JobMachine {
         return (group.nowNanos - addedNanos) / NANOS_PER_MILLI;
     }
 
+    private void claim(JobRecord claimed, JobControl control) {
+        Invariant.check(isLoaded(), "a member claims an attempt only if it has loaded the record during its lease");
+        phase = Phase.CLAIMING;
+        Register previous = version;
+        version = nextVersion(claimed);
+        Runnable onReplicated = () -> run(claimed.attempts().getFirst(), control);
+        Runnable onStored = () -> {
+            if (mayStart()) registers.write(version, Long.MAX_VALUE, onReplicated, ONLY_WHEN_CLOSED);
+            else finish(unclaimed);
+        };
+        table.store.write(previous, version, onStored, failure -> {
+            onStoreFailed(failure);
+            finish(unclaimed); // a later version, which wins also if the claim has taken effect
+        });
+    }
+
     private void run(JobRecord.Attempt attempt, JobControl control) {
-        Invariant.check(phase == Phase.CLAIMING, "a task starts only after all members have its claim");
+        Invariant.check(phase == Phase.CLAIMING, "a task starts only after the store and all members have its claim");
         phase = Phase.RUNNING;
         if (mayStart()) listener.onStart(attempt, lock(), control.headersFor(attempt));
         else onTaskSkipped();
@@ -209,24 +276,33 @@ public final class JobMachine {
                 claimed.attempts().getFirst().started() + (group.nowNanos - readNanos) / NANOS_PER_MILLI));
     }
 
+    /** The members do not wait for the store here, so any of them can repair it. */
     private void finish(JobRecord record) {
-        Invariant.check(phase == Phase.READING || phase == Phase.RUNNING, "an attempt ends once");
+        Invariant.check(
+                phase == Phase.READING || phase == Phase.CLAIMING || phase == Phase.RUNNING, "an attempt ends once");
         phase = Phase.RECORDING;
-        write(record, this::release);
+        Register previous = version;
+        version = nextVersion(record);
+        if (lock().state == Acquisition.State.LOST) CoverageProbe.JOB_RECORDED_AFTER_LOSS.hit();
+        boolean writesToStore = lock().state == Acquisition.State.HELD && storeError.isEmpty();
+        pendingWrites = writesToStore ? 2 : 1;
+        if (writesToStore)
+            table.store.write(previous, version, this::onWriteEnded, failure -> {
+                onStoreFailed(failure);
+                onWriteEnded();
+            });
+        registers.write(version, Long.MAX_VALUE, this::onWriteEnded, ONLY_WHEN_CLOSED);
     }
 
-    private void write(JobRecord record, Runnable onDone) {
-        long idleMillis = record.next() == JobRecord.NEVER
-                ? 0
-                : Math.min(record.next() - record.cursor(), Register.FOREVER_NANOS / NANOS_PER_MILLI);
+    private void onWriteEnded() {
+        if (--pendingWrites == 0) release();
+    }
+
+    private Register nextVersion(JobRecord record) {
         Invariant.check(
                 lock().state != Acquisition.State.WAITING,
                 "a job's record is written only by a member that was granted its lock");
-        version = version.next(
-                lock(), group.self, Register.encode(record), idleMillis * NANOS_PER_MILLI + JobTable.RETENTION_NANOS);
-        if (lock().state == Acquisition.State.LOST) CoverageProbe.JOB_RECORDED_AFTER_LOSS.hit();
-        if (lock().state == Acquisition.State.HELD) table.store.put(version);
-        registers.write(version, Long.MAX_VALUE, onDone, ONLY_WHEN_CLOSED);
+        return version.next(lock(), group.self, Register.encode(record), record.retentionNanos());
     }
 
     /** Stops waiting for the lock. A read in progress goes on, since its answer would be taken for that of a later one. */
@@ -253,8 +329,8 @@ public final class JobMachine {
         return phase == Phase.RUNNING;
     }
 
-    /** Returns whether nothing is under way. */
+    /** Returns whether no attempt is under way. */
     public boolean isIdle() {
-        return phase == Phase.IDLE;
+        return phase == Phase.IDLE || phase == Phase.LOADING;
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.coordination.engine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -25,9 +26,17 @@ public record JobRecord(
     /** The most characters of a schedule or an error. */
     public static final int MAX_TEXT = 300;
 
-    static final int MAX_RETRIES = 256;
+    /** For how long members keep the record of a job after it should have run. */
+    static final long RETENTION_NANOS = Duration.ofDays(30).toNanos();
+
+    /** So many fit into a record of the arbiter, beside the latest attempt. */
+    static final int MAX_RETRIES = 50;
+
     static final int MAX_ATTEMPTS = 5;
     static final JobRecord NONE = new JobRecord("", 0, NEVER, 0, List.of(), List.of());
+
+    private static final int MIN_TEXT = 16;
+    private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** How an attempt has ended. */
     public enum Outcome {
@@ -54,6 +63,10 @@ public record JobRecord(
             implements Encodable {
         private static final Attempt PROTOTYPE = new Attempt(Retry.PROTOTYPE, "", 0, 0, 0, Outcome.RUNNING, "");
 
+        private Attempt withErrorCutAt(int chars) {
+            return new Attempt(of, member, token, started, durationMillis, outcome, cut(error, chars));
+        }
+
         @Override
         public Attempt visitFields(Fields f) {
             return new Attempt(
@@ -78,6 +91,39 @@ public record JobRecord(
 
     public boolean isRunning() {
         return !attempts.isEmpty() && attempts.getFirst().outcome == Outcome.RUNNING;
+    }
+
+    /** Returns for how long members keep it, from the time of its writing. */
+    long retentionNanos() {
+        long longestMillis = (Register.FOREVER_NANOS - RETENTION_NANOS) / NANOS_PER_MILLI;
+        long idleMillis = next == NEVER ? 0 : Math.clamp(next - cursor, 0, longestMillis);
+        return idleMillis * NANOS_PER_MILLI + RETENTION_NANOS;
+    }
+
+    /** Cuts the texts, and then drops the oldest attempts, until the record has this size. What is due stays the same. */
+    JobRecord shortenedTo(int bytes) {
+        JobRecord shorter = this;
+        for (int chars = MAX_TEXT; chars >= MIN_TEXT && shorter.sizeBytes() > bytes; chars /= 2)
+            shorter = with(chars, attempts);
+        while (shorter.attempts.size() > 1 && shorter.sizeBytes() > bytes)
+            shorter = shorter.with(MAX_TEXT, shorter.attempts.subList(0, shorter.attempts.size() - 1));
+        return shorter;
+    }
+
+    private JobRecord with(int chars, List<Attempt> kept) {
+        return new JobRecord(
+                cut(schedule, chars),
+                cursor,
+                next,
+                triggered,
+                retries,
+                kept.stream().map(attempt -> attempt.withErrorCutAt(chars)).toList());
+    }
+
+    private static String cut(String text, int chars) {
+        return text.codePointCount(0, text.length()) <= chars
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, chars));
     }
 
     static long millis(long value, Fields f) {

@@ -1,7 +1,5 @@
 package dev.grapevine.coordination.engine;
 
-import dev.grapevine.core.RejectionReason;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -11,9 +9,6 @@ import java.util.stream.Stream;
 
 /** The jobs that this member has, and access to the records of all the group's jobs. */
 public final class JobTable {
-    /** For how long the record of a job is kept after it should have run. */
-    static final long RETENTION_NANOS = Duration.ofDays(30).toNanos();
-
     private static final int REPAIR_SECONDS = 10;
 
     final Group group;
@@ -21,6 +16,7 @@ public final class JobTable {
     final Registers registers;
     final JobStore store;
     final GroupClock clock;
+    final StoreRetries retries;
     private final Map<String, JobMachine> jobs = new TreeMap<>();
     private int seconds;
     boolean isSuspended;
@@ -31,6 +27,7 @@ public final class JobTable {
         this.registers = registers;
         this.store = store;
         clock = new GroupClock(group);
+        retries = new StoreRetries(group);
     }
 
     /** Adds a job that this member does not have. */
@@ -63,6 +60,35 @@ public final class JobTable {
         Register recent = registers.get(key);
         Register durable = store.get(key);
         return durable.isNewerThan(recent) ? durable : recent;
+    }
+
+    /** Reads both registers of a job from the store. */
+    void load(String job, Runnable onDone, Consumer<Failure> onFailure) {
+        loadKey(Keys.JOB_RECORD + job, () -> loadKey(Keys.CONTROL + job, onDone, onFailure), onFailure);
+    }
+
+    private void loadKey(String key, Runnable onDone, Consumer<Failure> onFailure) {
+        store.read(
+                key,
+                () -> {
+                    registers.merge(store.get(key));
+                    onDone.run();
+                },
+                onFailure);
+    }
+
+    /** Gives the store those registers of a job of which this node has a later version. */
+    void repair(String job, Runnable onDone, Consumer<Failure> onFailure) {
+        repairKey(Keys.JOB_RECORD + job, () -> repairKey(Keys.CONTROL + job, onDone, onFailure), onFailure);
+    }
+
+    private void repairKey(String key, Runnable onDone, Consumer<Failure> onFailure) {
+        if (isAheadOfStore(key)) store.write(store.get(key), registers.get(key), onDone, onFailure);
+        else onDone.run();
+    }
+
+    private boolean isAheadOfStore(String key) {
+        return registers.get(key).isNewerThan(store.get(key));
     }
 
     /** Returns this node's copy. */
@@ -102,7 +128,7 @@ public final class JobTable {
         return Math.min(job.ageMillis(), group.epochMillis - due);
     }
 
-    /** Triggers, pauses or resumes a job, which this member need not have. Each of three steps gets the timeout. */
+    /** Triggers, pauses or resumes a job, which this member need not have. Each step gets the timeout. */
     public void control(
             String job,
             JobControl.Action action,
@@ -110,51 +136,19 @@ public final class JobTable {
             long timeoutNanos,
             Runnable onDone,
             Consumer<Failure> onFailure) {
-        locks.request(Keys.CONTROL_LOCK + job, Acquisition.Mode.WAIT, timeoutNanos, new Acquisition.Listener() {
-            @Override
-            public void onGranted(Acquisition lock) {
-                Consumer<Failure> abort = onFailure.andThen(failure -> locks.release(lock));
-                Runnable commit = () -> {
-                    if (lock.state != Acquisition.State.HELD) abort.accept(Failure.unanswered(List.of()));
-                    else {
-                        locks.release(lock);
-                        onDone.run();
-                        if (jobs.containsKey(job)) jobs.get(job).check();
-                    }
-                };
-                registers.read(
-                        keysOf(job),
-                        timeoutNanos,
-                        clocks -> {
-                            long now = clock.onRead(clocks, record(job).cursor());
-                            if (record(job).exists() || jobs.containsKey(job))
-                                registers.write(change(job, action, headers, lock, now), timeoutNanos, commit, abort);
-                            else
-                                abort.accept(Failure.rejected(
-                                        RejectionReason.INVALID,
-                                        "there is no such job; the group has "
-                                                + records().keySet()));
-                        },
-                        abort);
-            }
-
-            @Override
-            public void onFailure(Failure failure) {
-                onFailure.accept(failure);
-            }
-        });
+        locks.request(
+                Keys.CONTROL_LOCK + job,
+                Acquisition.Mode.WAIT,
+                timeoutNanos,
+                new ControlChange(this, job, action, headers, timeoutNanos, onDone, onFailure));
     }
 
-    private Register change(String job, JobControl.Action action, byte[] headers, Acquisition lock, long now) {
-        JobControl control = control(job).after(action, headers, record(job), now);
-        Register register = latest(Keys.CONTROL + job)
-                .next(
-                        lock,
-                        group.self,
-                        Register.encode(control),
-                        control.isPaused() ? Register.FOREVER_NANOS : RETENTION_NANOS);
-        store.put(register);
-        return register;
+    boolean has(String job) {
+        return jobs.containsKey(job);
+    }
+
+    void check(String job) {
+        if (has(job)) jobs.get(job).check();
     }
 
     void onRead(String key) {
@@ -171,8 +165,6 @@ public final class JobTable {
         if (++seconds % REPAIR_SECONDS != 0 || !group.hasLease() || !store.isReady()) return;
         // A write to the store may have failed, died with its writer, or lost against an earlier one.
         for (JobMachine job : jobs.values())
-            for (String key : keysOf(job.name))
-                if (registers.get(key).isNewerThan(store.get(key)) && job.standby.isFirst())
-                    store.put(registers.get(key));
+            if (keysOf(job.name).stream().anyMatch(this::isAheadOfStore) && job.standby.isFirst()) job.repairStore();
     }
 }

@@ -26,6 +26,10 @@ public record Register(String key, long token, long sequence, String writer, byt
         return new Register(key, 0, 0, "", new byte[0], 0);
     }
 
+    boolean exists() {
+        return sequence > 0;
+    }
+
     boolean isNewerThan(Register other) {
         return token == other.token ? sequence > other.sequence : token > other.token;
     }

@@ -14,6 +14,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +49,10 @@ class GroupMachineTest {
         }
 
         @Override
-        public void put(Register register) {}
+        public void read(String key, Runnable onDone, Consumer<Failure> onFailure) {}
+
+        @Override
+        public void write(Register previous, Register next, Runnable onDone, Consumer<Failure> onFailure) {}
 
         @Override
         public void call(String member, Frame request) {}

@@ -10,6 +10,7 @@ import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
+import dev.grapevine.testkit.history.Period;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,6 +32,9 @@ final class JobInvariants {
 
     /** The longest backoff, and some runs before it. */
     private static final double RETRY_SECONDS = 35;
+
+    /** An arbiter that a rollout has added has all records after this time. */
+    private static final double REPAIR_SECONDS = 11;
 
     private static final int ATTEMPTS_ON_ONE_MEMBER = 3;
 
@@ -65,38 +69,24 @@ final class JobInvariants {
         return end == null ? Outcome.CANCELLED : end.fact().outcome();
     }
 
-    /** Returns whether, at some time of a period, every member that had a lease until then had lost it or ended. */
+    /** Returns whether a group without an arbiter has stood still during a period, because its voters had lost their memory. */
     static boolean mayHaveLostRecord(History history, double from, double to) {
         List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
         sessions.sort(Comparator.comparingDouble(session -> session.from));
-        return Tenure.gaps(sessions, history.now()).stream().anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to));
+        return Tenure.gaps(sessions, history.now()).stream()
+                .anyMatch(gap -> gap.from() > 0 && gap.overlaps(from, to) && haveVotersForgotten(history, gap));
     }
 
-    /** Returns whether the first member with a lease after such a time was not among the last before it. */
-    private static boolean hasReplacedAllWitnesses(History history, double from, double to) {
-        List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
-        sessions.sort(Comparator.comparingDouble(session -> session.from));
-        return Tenure.gaps(sessions, history.now()).stream()
-                .anyMatch(gap -> gap.from() > 0
-                        && gap.overlaps(from, to)
-                        && sessions.stream()
-                                .filter(last -> last.to == gap.from())
-                                .noneMatch(last -> sessions.stream()
-                                        .anyMatch(next -> next.owner == last.owner
-                                                && next.from >= gap.to()
-                                                && next.from < gap.to() + 1)));
-    }
-
-    /** Returns whether the group has gone on although the last members with a lease had all ended. */
-    private static boolean haveAllWitnessesEnded(History history, double from, double to) {
-        List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
-        sessions.sort(Comparator.comparingDouble(session -> session.from));
-        return Tenure.gaps(sessions, history.now()).stream()
-                .anyMatch(gap -> gap.from() > 0
-                        && gap.overlaps(from, to)
-                        && sessions.stream()
-                                .filter(session -> session.to == gap.from())
-                                .allMatch(session -> session.owner.stoppedAt() <= gap.to()));
+    /** A minority of the voters is enough if others were out of reach, since those may have missed the last writes. */
+    private static boolean haveVotersForgotten(History history, Period gap) {
+        double since = history.lastHealthy(gap.from());
+        if (Quorums.participantsBetween(history, since - REPAIR_SECONDS, gap.from())
+                .allMatch(instance -> instance.pod().hasArbiter())) return false;
+        long ended = Quorums.participantsBetween(history, since, gap.to())
+                .filter(instance -> instance.stoppedAt() <= gap.to())
+                .count();
+        return ended > 0
+                && (ended > Quorums.tolerated(history, since) || Quorums.wasSeparated(history, since, gap.to()));
     }
 
     /** Returns the largest share of the participants that has been on machines whose clocks had jumped by more than this. */
@@ -128,7 +118,7 @@ final class JobInvariants {
             checks.require(
                     before == null
                             || Excuse.LOST_JOB_RECORD.applies(
-                                    checks, haveAllWitnessesEnded(history, before.at(), run.at()))
+                                    checks, mayHaveLostRecord(history, before.at(), run.at()))
                             || Excuse.CLOCK_SET_BACK.applies(
                                     checks, wrongClocks(history, run.at(), MAX_CLOCK_STEP_MILLIS) > 0.5)
                             || Quorums.excusesTwoOwners(history, checks, run.at()),
@@ -186,8 +176,7 @@ final class JobInvariants {
             if (run.at() < end - RETRY_SECONDS)
                 checks.require(
                         done.contains(run.fact().scheduledMillis())
-                                || Excuse.LOST_JOB_RECORD.applies(
-                                        checks, hasReplacedAllWitnesses(history, run.at(), end))
+                                || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, run.at(), end))
                                 || Quorums.excusesTwoOwners(history, checks, run.at()),
                         run.at(),
                         "scheduledMillis=" + run.fact().scheduledMillis(),
@@ -205,9 +194,7 @@ final class JobInvariants {
             double at = later.isEmpty() ? history.now() : later.getFirst().at();
             checks.require(
                     later.isEmpty()
-                            || Excuse.LOST_JOB_RECORD.applies(
-                                    checks,
-                                    !Quorums.hasArbiter(history, at) && mayHaveLostRecord(history, pause.endedAt(), at))
+                            || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, pause.endedAt(), at))
                             || Quorums.excusesTwoOwners(history, checks, at),
                     at,
                     JobWorkload.PAUSED,
@@ -226,7 +213,9 @@ final class JobInvariants {
         if (last.at() < end - History.EVENTUALLY)
             checks.require(
                     outcome == Outcome.DONE
-                            || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end),
+                            || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end)
+                            || Excuse.LOST_JOB_RECORD.applies(
+                                    checks, outcome == Outcome.THREW && mayHaveLostRecord(history, last.at(), end)),
                     end,
                     JobWorkload.NIGHTLY,
                     () -> "the last run, on " + last.instance() + ", "

@@ -51,17 +51,9 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
             new KnownFault("other-arbiter-splits-ring", EXCLUSION, recently(Cause.MISCONFIGURATION)),
             new KnownFault("wrong-size-stops-ring", Set.of("newcomers-stop-nothing"), during(Cause.MISCONFIGURATION)),
             new KnownFault(
-                    "new-epoch-repeats-occurrence", Set.of("occurrence-starts-once"), KnownFault::wasSeparatedRecently),
-            new KnownFault(
                     "lost-run-is-silent",
                     Set.of("run-is-done-or-reported"),
                     (history, violation) -> violation.message().contains(JobInvariants.LOST)),
-            new KnownFault(
-                    "full-stop-forgets-jobs",
-                    Set.of("paused-job-stays-paused", "run-is-done-or-reported", "no-growth"),
-                    // A job that was paused and runs again adds traffic, but no heap.
-                    (history, violation) -> JobInvariants.mayHaveLostRecord(history, 0, violation.at())
-                            && !violation.message().startsWith(LifecycleInvariants.HEAP)),
             new KnownFault("retries-stay-on-sick-member", Set.of("retry-goes-elsewhere"), during(Cause.THROWING_CODE)),
             new KnownFault(
                     "abandoned-future-keeps-lock", Set.of("free-lock-is-granted"), earlier(Cause.ABANDONED_FUTURES)),
@@ -147,10 +139,6 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
         return !history.isHealthy(violation.at(), violation.at())
                 || HealthInvariants.isReported(
                         history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), violation.at());
-    }
-
-    private static boolean wasSeparatedRecently(History history, Checks.Violation violation) {
-        return Quorums.wasSeparated(history, history.lastHealthy(violation.at()), violation.at());
     }
 
     /** A process that is down is apart from the others too, if its disk returns. */

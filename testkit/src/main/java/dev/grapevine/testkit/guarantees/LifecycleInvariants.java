@@ -29,9 +29,6 @@ import java.util.stream.Collectors;
 
 /** Membership, readiness, waits and shutdown. */
 final class LifecycleInvariants {
-    /** How a violation begins that is about memory. */
-    static final String HEAP = "the heap";
-
     /** Allows for a slow clock, and for the time until a process notices a deadline. */
     private static final double SLACK = 1.1;
 
@@ -255,7 +252,11 @@ final class LifecycleInvariants {
                 history.now(),
                 "Idle",
                 () -> what + " has grown: " + first + " have become " + last);
-        check.accept(HEAP, Lifecycle.Idle::heapBytes);
+        check.accept("the heap", Lifecycle.Idle::heapBytes);
+        // A job that was paused and runs again adds traffic, but no heap.
+        boolean hasJobs = history.setup().workloads().contains("jobs");
+        if (Excuse.LOST_JOB_RECORD.applies(
+                checks, hasJobs && JobInvariants.mayHaveLostRecord(history, 0, history.now()))) return;
         check.accept("the traffic", Lifecycle.Idle::bytesPerSecond);
     }
 }
