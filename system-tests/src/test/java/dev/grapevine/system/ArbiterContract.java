@@ -31,8 +31,9 @@ final class ArbiterContract {
 
     static void assertAnyKeyHasItsOwnRecord(Arbiter arbiter) throws Exception {
         String longest = "\"\\' ".repeat(500);
-        for (String key :
-                List.of("a/b", "a/B", "a-b", "a/b ", "/", "../?%\0\n", "店/注文", "x".repeat(300), "x".repeat(301))) {
+        List<String> keys = new ArrayList<>(List.of("a/b", "a/B", "a-b", "a/b ", "/", "../?%\0\n", "店/注文"));
+        for (int length : List.of(300, 301, 3_000)) keys.add("x".repeat(length));
+        for (String key : keys) {
             assertThat(arbiter.read(key)).as(key).isEmpty();
             assertThat(arbiter.compareAndSet(key, "missing", "no")).isFalse();
             assertThat(arbiter.compareAndSet(key, null, "first")).isTrue();

@@ -241,8 +241,37 @@ class KubernetesIT {
         assertThat(arbiter.compareAndSet("edited", "one", "two")).isTrue();
         assertThat(get(lease).at("/metadata/labels/team").asString()).isEqualTo("tea");
 
+        server.send("PATCH", lease, "{\"metadata\": {\"annotations\": null}}");
+        assertThatIOException().isThrownBy(() -> arbiter.read("edited")).withMessageContaining("lost its annotation");
+
         server.send("DELETE", lease, "");
         assertThat(arbiter.compareAndSet("edited", "two", "three")).isFalse();
+    }
+
+    @Test
+    void aWriteIsOneRequestAndNeedsNoRead() throws Exception {
+        server.create("default", """
+                apiVersion: v1
+                kind: ServiceAccount
+                metadata: {name: writer}
+                ---
+                apiVersion: rbac.authorization.k8s.io/v1
+                kind: Role
+                metadata: {name: writer}
+                rules: [{apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create, patch]}]
+                ---
+                apiVersion: rbac.authorization.k8s.io/v1
+                kind: RoleBinding
+                metadata: {name: writer}
+                roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: writer}
+                subjects: [{kind: ServiceAccount, name: writer}]
+                """);
+        Arbiter writer =
+                leases("beats").tokenFile(server.tokenOf("default", "writer")).build();
+        await().ignoreExceptions().until(() -> writer.compareAndSet("key", null, "one"));
+
+        assertThat(writer.compareAndSet("key", "one", "two")).isTrue();
+        assertThat(leases("beats").build().read("key")).contains("two");
     }
 
     @Test

@@ -68,7 +68,7 @@ final class KubernetesApi {
      * Sends a request.
      *
      * @param suffix follows the resource's URL, already encoded
-     * @param json empty for GET, and a merge patch (RFC 7386) for PATCH
+     * @param json empty for GET, and a JSON Patch (RFC 6902) for PATCH
      */
     Response send(String method, Resource resource, String suffix, String json)
             throws IOException, InterruptedException {
@@ -78,7 +78,7 @@ final class KubernetesApi {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url))
                 .method(method, HttpRequest.BodyPublishers.ofString(json))
                 .timeout(TIMEOUT)
-                .header("Content-Type", method.equals("PATCH") ? "application/merge-patch+json" : "application/json")
+                .header("Content-Type", method.equals("PATCH") ? "application/json-patch+json" : "application/json")
                 .header("Accept", "application/json")
                 .header("Accept-Encoding", "gzip")
                 .header("User-Agent", "grapevine");
@@ -153,6 +153,11 @@ final class KubernetesApi {
                     + failure()
                             .map(status -> " (" + status.text("message") + ")")
                             .orElse(""));
+        }
+
+        /** Returns whether the request was understood but not applied, as a patch is whose test fails. */
+        boolean isUnprocessable() {
+            return http.statusCode() == 422;
         }
 
         /** Returns whether the status has this code and is about the object, not about its namespace or from a proxy. */

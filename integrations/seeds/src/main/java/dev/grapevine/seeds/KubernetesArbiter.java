@@ -23,7 +23,7 @@ import tools.jackson.core.json.JsonFactory;
 public final class KubernetesArbiter implements Arbiter {
     private static final JsonFactory JSON = new JsonFactory();
     private static final String VALUE = "grapevine.dev/value";
-    private static final int MAX_ATTEMPTS = 10;
+    private static final String VALUE_POINTER = "/metadata/annotations/" + VALUE.replace("/", "~1"); // RFC 6901
 
     private final String scope;
     private final KubernetesApi api;
@@ -53,50 +53,63 @@ public final class KubernetesArbiter implements Arbiter {
 
     @Override
     public Optional<String> read(String key) throws IOException, InterruptedException {
-        return lease(key).flatMap(KubernetesArbiter::valueOf);
+        // Without a resourceVersion in the request, the API server answers with the most recent state.
+        KubernetesApi.Response response = api.send("GET", LEASES, "/" + name(key), "");
+        if (response.hasFailedWith(HTTP_NOT_FOUND)) return Optional.empty();
+        return Optional.of(response.require("Lease")
+                .find("metadata.annotations." + VALUE)
+                .orElseThrow(() -> new IOException("the Lease " + name(key) + " has lost its annotation " + VALUE
+                        + ": stop the program that edits it, and delete it")));
     }
 
     @Override
     public boolean compareAndSet(String key, @Nullable String expected, String value)
             throws IOException, InterruptedException {
-        // A conflict does not show that the value has changed: a tool may have added a label.
-        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            Optional<KubernetesObject> lease = lease(key);
-            if (!lease.flatMap(KubernetesArbiter::valueOf).equals(Optional.ofNullable(expected))) return false;
-            // Not PUT, which ignores the resourceVersion if the Lease has been deleted.
-            KubernetesApi.Response response = lease.isEmpty()
-                    ? api.send("POST", LEASES, "", json(key, value, ""))
-                    : api.send(
-                            "PATCH",
-                            LEASES,
-                            "/" + name(key),
-                            json(key, value, lease.get().text("metadata.resourceVersion")));
-            if (response.hasFailedWith(HTTP_CONFLICT) || response.hasFailedWith(HTTP_NOT_FOUND)) continue;
-            response.require("Lease");
-            return true;
-        }
-        throw new IOException("another program keeps changing the Lease " + name(key));
+        if (expected == null) return create(key, value);
+        // The API server tests and replaces atomically, so one request does. A label that a tool adds is no conflict.
+        KubernetesApi.Response response = api.send("PATCH", LEASES, "/" + name(key), patch(expected, value));
+        if (response.hasFailedWith(HTTP_NOT_FOUND)) return false;
+        // An admission policy refuses with the same status as a failed test.
+        if (response.isUnprocessable() && !read(key).equals(Optional.of(expected))) return false;
+        response.require("Lease");
+        return true;
     }
 
-    // Without a resourceVersion in the request, the API server answers with the most recent state.
-    private Optional<KubernetesObject> lease(String key) throws IOException, InterruptedException {
-        KubernetesApi.Response response = api.send("GET", LEASES, "/" + name(key), "");
-        return response.hasFailedWith(HTTP_NOT_FOUND) ? Optional.empty() : Optional.of(response.require("Lease"));
-    }
-
-    private static Optional<String> valueOf(KubernetesObject lease) {
-        return lease.find("metadata.annotations." + VALUE);
+    private boolean create(String key, String value) throws IOException, InterruptedException {
+        KubernetesApi.Response response = api.send("POST", LEASES, "", newLease(key, value));
+        if (response.hasFailedWith(HTTP_CONFLICT)) return false;
+        response.require("Lease");
+        return true;
     }
 
     private String name(String key) {
         return RecordNames.of(scope, key);
     }
 
-    private String json(String key, String value, String resourceVersion) {
+    private static String patch(String expected, String value) {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), text)) {
+            json.writeStartArray();
+            writeOperation(json, "test", expected);
+            writeOperation(json, "replace", value);
+            json.writeEndArray();
+        }
+        return text.toString();
+    }
+
+    private static void writeOperation(JsonGenerator json, String operation, String value) {
+        json.writeStartObject()
+                .writeStringProperty("op", operation)
+                .writeStringProperty("path", VALUE_POINTER)
+                .writeStringProperty("value", value)
+                .writeEndObject();
+    }
+
+    private String newLease(String key, String value) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), text)) {
             json.writeStartObject().writeObjectPropertyStart("metadata");
-            json.writeStringProperty("name", name(key)).writeStringProperty("resourceVersion", resourceVersion);
+            json.writeStringProperty("name", name(key));
             json.writeObjectPropertyStart("labels")
                     .writeStringProperty("app.kubernetes.io/managed-by", "grapevine")
                     .writeEndObject();
