@@ -81,6 +81,7 @@
     <commonmark.version>0.33.0</commonmark.version>
     <picocli.version>4.7.7</picocli.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
     <h2.version>2.6.260</h2.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <jackson.version>3.3.1</jackson.version>

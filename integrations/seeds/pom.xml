@@ -11,6 +11,8 @@
     <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId></dependency>
     <!-- Only the parser: unlike databind, it shares nothing with an application's Jackson 2. -->
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>
+    <!-- To connect beside the application's pool, if that is HikariCP. -->
+    <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><version>${hikaricp.version}</version><optional>true</optional></dependency>
     <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>${h2.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
   </dependencies>

@@ -1,5 +1,6 @@
 /** Seed providers for DNS SRV records, the Kubernetes API and JDBC, and arbiters for the last two. */
 module dev.grapevine.seeds {
+    requires static com.zaxxer.hikari;
     requires static org.jspecify;
     requires transitive dev.grapevine;
     requires transitive java.sql;

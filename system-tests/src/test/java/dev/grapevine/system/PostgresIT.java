@@ -92,6 +92,7 @@ class PostgresIT {
         List<String> rowVersions = server.query("SELECT xmin FROM keys");
         arbiter.read("a/b");
         assertThat(server.query("SELECT xmin FROM keys")).isNotEmpty().isEqualTo(rowVersions);
+        arbiter.disconnect();
         assertThat(connections.getLast().getAutoCommit()).isFalse();
         assertThat(connections.getLast().getNetworkTimeout()).isZero();
     }

@@ -57,7 +57,15 @@ final class PostgresServer implements AutoCloseable {
         return database;
     }
 
+    int port() {
+        return port;
+    }
+
     String url(String user) {
+        return url(port, user);
+    }
+
+    static String url(int port, String user) {
         return "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=" + user;
     }
 
@@ -80,11 +88,7 @@ final class PostgresServer implements AutoCloseable {
     }
 
     private ProcessBuilder postgres(String program, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>();
-        // PostgreSQL refuses to run as root. In a user namespace it has another id, and can still read root's cache.
-        if (System.getProperty("user.name").equals("root"))
-            command.addAll(List.of("unshare", "--map-user=65534", "--map-group=65534"));
-        command.add(Path.of(Prerequisites.condaProgram("postgresql"))
+        List<String> command = unprivileged(Path.of(Prerequisites.condaProgram("postgresql"))
                 .resolveSibling(program)
                 .toString());
         command.addAll(List.of("-D", folder.resolve("data").toString()));
@@ -92,8 +96,23 @@ final class PostgresServer implements AutoCloseable {
         return new ProcessBuilder(command).directory(folder.toFile());
     }
 
+    /** PostgreSQL refuses to run as root. In a user namespace it has another id, and can still read root's cache. */
+    static List<String> unprivileged(String... command) {
+        List<String> line = new ArrayList<>();
+        if (System.getProperty("user.name").equals("root"))
+            line.addAll(List.of("unshare", "--map-user=65534", "--map-group=65534"));
+        line.addAll(List.of(command));
+        return line;
+    }
+
     @Override
     public void close() {
+        try {
+            execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+                    + " WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()");
+        } catch (SQLException stopped) {
+            // Then it has no clients to wait for.
+        }
         // A killed server would leave its shared memory behind.
         process.handle().destroy();
         process.handle().onExit().completeOnTimeout(null, 5, TimeUnit.SECONDS).join();

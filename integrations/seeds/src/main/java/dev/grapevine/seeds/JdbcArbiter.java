@@ -1,10 +1,6 @@
 package dev.grapevine.seeds;
 
-import static dev.grapevine.seeds.SqlTable.query;
-import static dev.grapevine.seeds.SqlTable.update;
-
 import dev.grapevine.Arbiter;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +11,15 @@ import org.jspecify.annotations.Nullable;
  * An arbiter that keeps each record in a row of the application's database. It works with any auto-commit mode and
  * isolation level, and fails on a read-only replica. The database must not lose a commit, as a failover to an
  * asynchronous replica can. Clusters with different names can share the table. Thread-safe.
+ *
+ * <p>It keeps one connection until {@link #disconnect}, and opens up to seven more while calls are slow. If the data
+ * source is or wraps a HikariCP pool, it connects beside the pool, with its settings. From any other data source it
+ * takes the connection once. It works behind PgBouncer in transaction mode, and whatever schema a connection is set to:
+ * a table without a schema is in that of the pool's settings, or else in the user's default schema.
+ *
+ * <p>A call fails with {@link java.sql.SQLTransientConnectionException} if the pool is busy, with {@link
+ * java.sql.SQLTimeoutException} if the database is slow, and with {@link java.sql.SQLRecoverableException} if it is
+ * unreachable.
  *
  * <p>The table is created if it is missing. Where the application may not do that, run this beforehand:
  * <pre>{@code
@@ -35,13 +40,13 @@ public final class JdbcArbiter implements Arbiter {
     private static final String CONSTRAINT_VIOLATED = "23"; // a class of SQLSTATE
     private static final int MAX_READS = 10;
 
-    private final SqlTable table;
+    private final SqlTable records;
 
     private JdbcArbiter(DataSource dataSource, String table) {
-        this.table = new SqlTable(dataSource, table, COLUMNS, "record_name", "SELECT, INSERT and UPDATE");
+        this.records = new SqlTable(dataSource, table, COLUMNS, "record_name", "SELECT, INSERT and UPDATE");
     }
 
-    /** Returns an arbiter that uses the table {@value #DEFAULT_TABLE}. It borrows one connection during each call. */
+    /** Returns an arbiter that uses the table {@value #DEFAULT_TABLE}. */
     public static JdbcArbiter of(DataSource dataSource) {
         return of(dataSource, DEFAULT_TABLE);
     }
@@ -59,12 +64,12 @@ public final class JdbcArbiter implements Arbiter {
     @Override
     public Optional<String> read(String key) throws SQLException {
         String name = RecordNames.of("", key);
-        String sql = "SELECT record_value FROM " + table + " WHERE record_name = ?";
-        return table.withConnection(connection -> {
+        return records.call((session, table) -> {
+            String sql = "SELECT record_value FROM " + table + " WHERE record_name = ?";
             for (int attempt = 0; attempt < MAX_READS; attempt++) {
-                Optional<String> value = query(connection, sql, row -> row.getString(1), name).stream()
+                Optional<String> value = session.query(sql, row -> row.getString(1), name).stream()
                         .findAny();
-                if (isCurrent(connection, name, value.map(RecordNames::hash).orElse("none"))) return value;
+                if (isCurrent(session, table, name, value.map(RecordNames::hash).orElse("none"))) return value;
             }
             throw new SQLException(
                     "queries of " + table + " return outdated rows: use a data source that reads from the primary");
@@ -72,11 +77,12 @@ public final class JdbcArbiter implements Arbiter {
     }
 
     // A replica refuses an UPDATE, and a proxy sends it to the primary. If the value is current, it writes nothing.
-    private boolean isCurrent(Connection connection, String name, String hash) throws SQLException {
+    private static boolean isCurrent(SqlSession session, String table, String name, String hash) throws SQLException {
         String sql = "UPDATE " + table + " SET value_hash = value_hash WHERE record_name = ? AND value_hash <> ?";
         try {
-            return update(connection, sql, name, hash) == 0;
+            return session.update(sql, name, hash) == 0;
         } catch (SQLException e) {
+            if (SqlFailures.isSlowOrAbsent(e)) throw e;
             throw new SQLException(
                     "cannot confirm a read of " + table
                             + ", which needs the primary database and the privilege UPDATE: " + e.getMessage(),
@@ -88,25 +94,31 @@ public final class JdbcArbiter implements Arbiter {
     @Override
     public boolean compareAndSet(String key, @Nullable String expected, String value) throws SQLException {
         String name = RecordNames.of("", key);
-        if (expected == null) return table.withConnection(connection -> insert(connection, name, value));
-        String sql =
-                "UPDATE " + table + " SET record_value = ?, value_hash = ? WHERE record_name = ? AND value_hash = ?";
-        return table.withConnection(connection ->
-                update(connection, sql, value, RecordNames.hash(value), name, RecordNames.hash(expected)) == 1);
+        if (expected == null) return records.call((session, table) -> insert(session, table, name, value));
+        return records.call((session, table) -> {
+            String sql = "UPDATE " + table
+                    + " SET record_value = ?, value_hash = ? WHERE record_name = ? AND value_hash = ?";
+            return session.update(sql, value, RecordNames.hash(value), name, RecordNames.hash(expected)) == 1;
+        });
     }
 
-    private boolean insert(Connection connection, String name, String value) throws SQLException {
+    private static boolean insert(SqlSession session, String table, String name, String value) throws SQLException {
         String sql = "INSERT INTO " + table + " (record_name, record_value, value_hash) VALUES (?, ?, ?)";
         try {
-            return update(connection, sql, name, value, RecordNames.hash(value)) == 1;
+            return session.update(sql, name, value, RecordNames.hash(value)) == 1;
         } catch (SQLException e) {
-            if (String.valueOf(e.getSQLState()).startsWith(CONSTRAINT_VIOLATED)) return false;
+            if (SqlFailures.hasState(e, CONSTRAINT_VIOLATED)) return false;
             throw e;
         }
     }
 
     @Override
+    public void disconnect() {
+        records.disconnect();
+    }
+
+    @Override
     public String toString() {
-        return "JDBC table " + table;
+        return "JDBC table " + records;
     }
 }

@@ -1,11 +1,7 @@
 package dev.grapevine.seeds;
 
-import static dev.grapevine.seeds.SqlTable.query;
-import static dev.grapevine.seeds.SqlTable.update;
-
 import dev.grapevine.SeedProvider;
 import dev.grapevine.SeedProvider.Coverage;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Calendar;
@@ -20,6 +16,8 @@ import javax.sql.DataSource;
  *
  * <p>A row expires after three poll intervals by the database's clock. Only a provider that has itself reached the
  * database throughout that long deletes it, so the listing stays complete across an outage.
+ *
+ * <p>It keeps a connection of its own, finds its table and reports failures as {@link JdbcArbiter} does.
  *
  * <p>The table is created if it is missing. Where the application may not do that, run this beforehand:
  * <pre>{@code
@@ -45,15 +43,15 @@ public final class JdbcSeeds implements SeedProvider {
 
     private record Row(String address, boolean isReady) {}
 
-    private final SqlTable table;
+    private final SqlTable members;
     private final Uptime uptime = new Uptime();
 
     private JdbcSeeds(DataSource dataSource, String table) {
-        this.table =
+        this.members =
                 new SqlTable(dataSource, table, COLUMNS, "cluster_name, address", "SELECT, INSERT, UPDATE and DELETE");
     }
 
-    /** Returns a provider that uses the table {@value #DEFAULT_TABLE}. It borrows one connection during each poll. */
+    /** Returns a provider that uses the table {@value #DEFAULT_TABLE}. */
     public static JdbcSeeds of(DataSource dataSource) {
         return of(dataSource, DEFAULT_TABLE);
     }
@@ -83,12 +81,12 @@ public final class JdbcSeeds implements SeedProvider {
     public Listing list(Context node) throws SQLException {
         long intervalMillis = Math.max(1_000, node.interval().toMillis());
         try {
-            return table.withConnection(connection -> {
-                long nowMillis = nowMillis(connection);
+            return members.call((session, table) -> {
+                long nowMillis = nowMillis(session, table);
                 // Written before the read, so that of two nodes that start together at least one sees the other.
-                renew(connection, node, nowMillis, nowMillis + LIFETIME_INTERVALS * intervalMillis);
-                deleteExpired(connection, node.cluster(), nowMillis, uptime.onAnswer(nowMillis, intervalMillis));
-                return listing(connection, node.cluster());
+                renew(session, table, node, nowMillis, nowMillis + LIFETIME_INTERVALS * intervalMillis);
+                deleteExpired(session, table, node.cluster(), nowMillis, uptime.onAnswer(nowMillis, intervalMillis));
+                return listing(session, table, node.cluster());
             });
         } catch (SQLException | RuntimeException e) {
             uptime.onFailure();
@@ -98,8 +96,7 @@ public final class JdbcSeeds implements SeedProvider {
 
     @Override
     public void deregister(Context node) throws SQLException {
-        table.withConnection(connection -> update(
-                connection,
+        members.call((session, table) -> session.update(
                 "DELETE FROM " + table + " WHERE cluster_name = ? AND address = ? AND node_name = ?",
                 node.cluster(),
                 node.address().toString(),
@@ -107,15 +104,16 @@ public final class JdbcSeeds implements SeedProvider {
     }
 
     // Some databases need a FROM clause, and the aggregate makes it yield one row.
-    private long nowMillis(Connection connection) throws SQLException {
+    private static long nowMillis(SqlSession session, String table) throws SQLException {
         String sql = "SELECT CURRENT_TIMESTAMP, COUNT(*) FROM " + table + " WHERE 1 = 0";
         // A timestamp without a zone must mean the same in every JVM.
         Calendar utc = Calendar.getInstance(TimeZone.getTimeZone("UTC"));
-        return query(connection, sql, row -> row.getTimestamp(1, utc).getTime()).getFirst();
+        return session.query(sql, row -> row.getTimestamp(1, utc).getTime()).getFirst();
     }
 
     // The key is the address, so that a node with a duplicate name sees the holder's row instead of replacing it.
-    private void renew(Connection connection, Context node, long nowMillis, long expiresMillis) throws SQLException {
+    private static void renew(SqlSession session, String table, Context node, long nowMillis, long expiresMillis)
+            throws SQLException {
         Object[] values = {
             node.name(),
             nowMillis,
@@ -129,19 +127,19 @@ public final class JdbcSeeds implements SeedProvider {
         String insert =
                 "INSERT INTO " + table + " (node_name, renewed_millis, expires_millis, is_ready, cluster_name, address)"
                         + " VALUES (?, ?, ?, ?, ?, ?)";
-        if (update(connection, update, values) == 0) update(connection, insert, values);
+        if (session.update(update, values) == 0) session.update(insert, values);
     }
 
-    private void deleteExpired(Connection connection, String cluster, long nowMillis, long uptimeMillis)
-            throws SQLException {
+    private static void deleteExpired(
+            SqlSession session, String table, String cluster, long nowMillis, long uptimeMillis) throws SQLException {
         String sql = "DELETE FROM " + table + " WHERE expires_millis - renewed_millis <= ?"
                 + " AND ((cluster_name = ? AND expires_millis <= ?) OR expires_millis <= ?)";
-        update(connection, sql, uptimeMillis, cluster, nowMillis, nowMillis - ABANDONED_MILLIS);
+        session.update(sql, uptimeMillis, cluster, nowMillis, nowMillis - ABANDONED_MILLIS);
     }
 
-    private Listing listing(Connection connection, String cluster) throws SQLException {
+    private static Listing listing(SqlSession session, String table, String cluster) throws SQLException {
         String sql = "SELECT address, is_ready FROM " + table + " WHERE cluster_name = ? ORDER BY renewed_millis DESC";
-        List<Row> rows = query(connection, sql, row -> new Row(row.getString(1), row.getInt(2) == 1), cluster);
+        List<Row> rows = session.query(sql, row -> new Row(row.getString(1), row.getInt(2) == 1), cluster);
         return new Listing(
                 rows.stream().map(Row::address).toList(),
                 rows.stream().filter(Row::isReady).map(Row::address).toList(),
@@ -149,7 +147,12 @@ public final class JdbcSeeds implements SeedProvider {
     }
 
     @Override
+    public void disconnect() {
+        members.disconnect();
+    }
+
+    @Override
     public String toString() {
-        return "JDBC table " + table;
+        return "JDBC table " + members;
     }
 }

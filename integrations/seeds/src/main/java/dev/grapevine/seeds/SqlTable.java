@@ -1,38 +1,26 @@
 package dev.grapevine.seeds;
 
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A table that is created when it is first needed. Every statement commits by itself, so that a process that freezes
- * holds no lock. Thread-safe.
- */
+/** A table that is created when it is first needed, with a connection of its own. Thread-safe. */
 final class SqlTable {
-    /** A function that may fail with an {@link SQLException}. */
-    interface SqlFunction<A, R> {
-        R apply(A argument) throws SQLException;
+    /** Statements on the table. */
+    interface Work<T> {
+        /** @param table its full name, which is safe to put into a statement */
+        T apply(SqlSession session, String table) throws SQLException;
     }
 
-    private static final int QUERY_TIMEOUT_SECONDS = 5;
-    private static final int NETWORK_TIMEOUT_MILLIS = 7_000;
-    private static final int MAX_ATTEMPTS = 10;
-    private static final Set<String> ROLLED_BACK = Set.of("40001", "40P01"); // serialization failure, deadlock
-
-    private final DataSource dataSource;
+    private final SqlSessions sessions;
     private final String name;
-    private final String probe;
-    private final String definition;
+    private final List<String> columns;
+    private final String primaryKey;
     private final String privileges;
+    private volatile @Nullable String fullName;
     private volatile boolean exists;
 
     /** @param columns each with its type */
@@ -41,105 +29,65 @@ final class SqlTable {
             throw new IllegalArgumentException(
                     "invalid table \"" + name + "\": expected NAME or SCHEMA.NAME of letters, digits and underscores");
 
-        this.dataSource = Objects.requireNonNull(dataSource, "dataSource must not be null");
+        this.sessions = new SqlSessions(Objects.requireNonNull(dataSource, "dataSource must not be null"));
         this.name = name;
-        this.probe = columns.stream()
-                .map(column -> column.substring(0, column.indexOf(' ')))
-                .collect(Collectors.joining(", ", "SELECT ", " FROM " + name + " WHERE 1 = 0"));
-        this.definition =
-                "CREATE TABLE " + name + " (" + String.join(", ", columns) + ", PRIMARY KEY (" + primaryKey + "))";
+        this.columns = columns;
+        this.primaryKey = primaryKey;
         this.privileges = privileges;
     }
 
-    /** Borrows a connection for the work, and gives it back with the settings that it had. */
-    <T> T withConnection(SqlFunction<Connection, T> work) throws SQLException {
-        try (Connection connection = dataSource.getConnection()) {
-            int oldTimeoutMillis = swapNetworkTimeout(connection, NETWORK_TIMEOUT_MILLIS);
-            boolean wasAutoCommit = connection.getAutoCommit();
-            if (!wasAutoCommit) connection.setAutoCommit(true);
-            try {
-                if (!exists) createIfMissing(connection);
-                exists = true;
-                return work.apply(connection);
-            } finally {
-                if (!connection.isClosed()) {
-                    if (!wasAutoCommit) connection.setAutoCommit(false);
-                    swapNetworkTimeout(connection, oldTimeoutMillis);
-                }
+    <T> T call(Work<T> work) throws SQLException {
+        return sessions.call(session -> {
+            String table = fullName;
+            if (table == null) {
+                table = session.qualify(name);
+                fullName = table;
             }
-        } catch (SQLException e) {
-            exists = false;
-            throw e;
-        }
-    }
-
-    // If the server vanishes, neither an interrupt nor the query timeout ends the wait for its answer.
-    private static int swapNetworkTimeout(Connection connection, int millis) throws SQLException {
-        try {
-            int old = connection.getNetworkTimeout();
-            connection.setNetworkTimeout(Runnable::run, millis);
-            return old;
-        } catch (SQLFeatureNotSupportedException embedded) {
-            return 0;
-        }
+            try {
+                if (!exists) createIfMissing(session, table);
+                exists = true;
+                return work.apply(session, table);
+            } catch (SQLException e) {
+                if (!SqlFailures.isSlowOrAbsent(e)) exists = false;
+                throw e;
+            }
+        });
     }
 
     // Neither IF NOT EXISTS nor the error code of a missing table is portable.
-    private void createIfMissing(Connection connection) throws SQLException {
-        if (failureOf(connection, probe) == null) return;
-        SQLException notCreated = failureOf(connection, definition);
+    private void createIfMissing(SqlSession session, String table) throws SQLException {
+        String probe = columns.stream()
+                .map(column -> column.substring(0, column.indexOf(' ')))
+                .collect(Collectors.joining(", ", "SELECT ", " FROM " + table + " WHERE 1 = 0"));
+        if (rejectionOf(session, probe) == null) return;
+        String definition =
+                "CREATE TABLE " + table + " (" + String.join(", ", columns) + ", PRIMARY KEY (" + primaryKey + "))";
+        SQLException notCreated = rejectionOf(session, definition);
         if (notCreated == null) return;
-        SQLException unreadable = failureOf(connection, probe); // another node may have been faster
+        SQLException unreadable = rejectionOf(session, probe); // another node may have been faster
         if (unreadable != null)
             throw new SQLException(
-                    "cannot read the table " + name + " (" + unreadable.getMessage() + ") or create it ("
+                    "cannot read the table " + table + " (" + unreadable.getMessage() + ") or create it ("
                             + notCreated.getMessage() + "): grant " + privileges + " on a table made by " + definition,
                     unreadable.getSQLState(),
                     unreadable);
     }
 
-    private static @Nullable SQLException failureOf(Connection connection, String sql) {
+    private static @Nullable SQLException rejectionOf(SqlSession session, String sql) throws SQLException {
         try {
-            execute(connection, sql, PreparedStatement::execute);
+            session.execute(sql);
             return null;
         } catch (SQLException e) {
+            if (SqlFailures.isSlowOrAbsent(e)) throw e;
             return e;
         }
     }
 
-    /** Returns the number of rows that the statement matched. */
-    static int update(Connection connection, String sql, Object... values) throws SQLException {
-        return execute(connection, sql, PreparedStatement::executeUpdate, values);
+    void disconnect() {
+        sessions.disconnect();
     }
 
-    static <T> List<T> query(Connection connection, String sql, SqlFunction<ResultSet, T> reader, Object... values)
-            throws SQLException {
-        SqlFunction<PreparedStatement, List<T>> readAll = statement -> {
-            try (ResultSet rows = statement.executeQuery()) {
-                List<T> result = new ArrayList<>();
-                while (rows.next()) result.add(reader.apply(rows));
-                return result;
-            }
-        };
-        return execute(connection, sql, readAll, values);
-    }
-
-    // Above READ COMMITTED, the loser of two concurrent writes is rolled back instead of evaluated again.
-    private static <T> T execute(
-            Connection connection, String sql, SqlFunction<PreparedStatement, T> step, Object... values)
-            throws SQLException {
-        for (int attempt = 1; ; attempt++) {
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                statement.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
-                for (int i = 0; i < values.length; i++) statement.setObject(i + 1, values[i]);
-                return step.apply(statement);
-            } catch (SQLException e) {
-                if (attempt == MAX_ATTEMPTS || !ROLLED_BACK.contains(String.valueOf(e.getSQLState()))) throw e;
-            }
-        }
-    }
-
-    /** Returns the name, which is safe to put into a statement. */
+    /** Returns the name as it was given. */
     @Override
     public String toString() {
         return name;
