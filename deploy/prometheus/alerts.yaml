@@ -47,10 +47,11 @@ groups:
         labels: {severity: critical}
         annotations: *reason
 
+      # After a minute without their arbiter, rings with the default grace period have stopped.
       - alert: GrapevineArbiterUnhealthy
         expr: reason:grapevine_unhealthy:recent{feature="arbiter"}
         for: 1m
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations: *reason
 
       - alert: GrapevineTopicUnhealthy

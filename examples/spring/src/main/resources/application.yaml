@@ -3,7 +3,6 @@ grapevine:
   bind: ${GRAPEVINE_BIND:127.0.0.1:0}
   seeds: ${GRAPEVINE_SEEDS:} # for example shop-0:7946,shop-1:7946, or one name that resolves to all instances
   coordination: # only the order service uses it
-    expected-members: 3
     rate-limits.coupons: {permits: 3, period: 1d, fail-open: false}
 shop:
   invoice-interval: 20s
@@ -16,3 +15,7 @@ management:
   endpoint.health:
     probes.enabled: true
     show-details: always
+---
+# Without an arbiter, the group needs a majority of its instances. With PostgreSQL or on Kubernetes, it has one.
+spring.config.activate: {on-profile: "!postgres", on-cloud-platform: none}
+grapevine.coordination.expected-members: 3

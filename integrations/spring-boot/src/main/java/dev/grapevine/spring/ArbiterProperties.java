@@ -34,7 +34,7 @@ record ArbiterProperties(
      * @param enabled whether the database is the arbiter; defaults to true if another of these properties is set
      * @param table the table, which is created if it is missing; defaults to grapevine_arbiter, or to TABLE_arbiter if
      *     the seed provider has a custom table
-     * @param dataSource the name of the DataSource bean; defaults to the primary one
+     * @param dataSource the name of the DataSource bean that leads to the database; defaults to the primary one
      */
     record Jdbc(
             @Nullable Boolean enabled,

@@ -13,9 +13,11 @@ import org.springframework.boot.convert.DurationUnit;
  * The group in which the application's jobs, locks and rate limits live.
  *
  * @param group name of the group, the same on all instances that share jobs, locks and limits; defaults to the application name
- * @param expectedMembers normal number of instances, of which a majority must run unless there is an arbiter. Defaults to 3
- *     with an arbiter, and to 1 on loopback without seeds; otherwise it must be set
+ * @param expectedMembers normal number of instances, of which a majority must run. With an arbiter, set it only for the
+ *     rollout that adds the arbiter. Defaults to 1 on loopback without seeds; otherwise it must be set
  * @param leaseTime about how long a crashed instance keeps its locks, 1s to 5m; a pause of half as long costs none
+ * @param gracePeriod with an arbiter, how long two or more instances keep their locks and jobs while it is down, and about
+ *     how long new instances wait after all have crashed; 0 to 1h
  * @param startupTimeout how long readiness waits for the group before it logs what is missing and goes on; 0 does not wait
  * @param shutdownTimeout how long shutdown waits for running jobs before it interrupts them
  * @param rateLimits rate limits by name, each of which is a RateLimiter bean with that qualifier
@@ -25,6 +27,7 @@ record CoordinationProperties(
         @Nullable String group,
         @Nullable Integer expectedMembers,
         @DefaultValue("4s") Duration leaseTime,
+        @DefaultValue("54s") Duration gracePeriod,
         @DefaultValue("20s") Duration startupTimeout,
         @DefaultValue("20s") Duration shutdownTimeout,
         @DefaultValue Map<String, Limit> rateLimits) {

@@ -15,7 +15,6 @@ import org.springframework.context.ApplicationContext;
 record GroupFactory(Grapevine node, CoordinationProperties properties, ApplicationContext context) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupFactory.class);
     private static final String EXPECTED_MEMBERS = CoordinationProperties.PREFIX + ".expected-members";
-    private static final int VOTERS_WITH_ARBITER = 3;
 
     /** A new ring first waits out a lease. With a shorter one, a slow build machine would lose its locks. */
     private static final RingOptions IN_TESTS = RingOptions.exclusive(1).withLeaseTime(Duration.ofSeconds(2));
@@ -31,14 +30,15 @@ record GroupFactory(Grapevine node, CoordinationProperties properties, Applicati
     private RingOptions options(PropertyGroup errors) {
         if (TestIsolation.applies(context.getBean(GrapevineProperties.class), context.getEnvironment()))
             return IN_TESTS;
-        RingOptions sized = errors.naming("expected-members", () -> RingOptions.exclusive(expectedMembers()));
-        return errors.naming("lease-time", () -> sized.withLeaseTime(properties.leaseTime()));
+        RingOptions sized = errors.naming("expected-members", this::exclusive);
+        RingOptions leased = errors.naming("lease-time", () -> sized.withLeaseTime(properties.leaseTime()));
+        return errors.naming("grace-period", () -> leased.withGracePeriod(properties.gracePeriod()));
     }
 
     /** A guess that is too low gives a lock two holders, and with one that is too high no job ever runs. */
-    private int expectedMembers() {
-        if (properties.expectedMembers() != null) return properties.expectedMembers();
-        if (ExtensionHost.of(node).hasArbiter()) return VOTERS_WITH_ARBITER;
+    private RingOptions exclusive() {
+        if (properties.expectedMembers() != null) return RingOptions.exclusive(properties.expectedMembers());
+        if (ExtensionHost.of(node).hasArbiter()) return RingOptions.exclusive();
         if (!isOnDevelopersMachine())
             throw new InvalidPropertyException(
                     EXPECTED_MEMBERS,
@@ -49,7 +49,7 @@ record GroupFactory(Grapevine node, CoordinationProperties properties, Applicati
                         + " instances, set grapevine.bind and grapevine.seeds. If there is only one, set {}=1",
                 node.name(),
                 EXPECTED_MEMBERS);
-        return 1;
+        return RingOptions.exclusive(1);
     }
 
     private boolean isOnDevelopersMachine() {

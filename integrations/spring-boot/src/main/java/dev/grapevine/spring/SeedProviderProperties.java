@@ -56,7 +56,7 @@ public record SeedProviderProperties(
      *
      * @param enabled whether to find seeds in the database; defaults to true if another of these properties is set
      * @param table the table, which is created if it is missing; defaults to grapevine_seeds
-     * @param dataSource the name of the DataSource bean; defaults to the primary one
+     * @param dataSource the name of the DataSource bean that leads to the database; defaults to the primary one
      */
     public record Jdbc(
             @Nullable Boolean enabled,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.JobOptions;
 import dev.grapevine.coordination.JobRun;
@@ -206,6 +207,7 @@ class CoordinationAutoConfigurationTest {
     @CsvSource({
         "expected-members=0, expected-members",
         "lease-time=1h, lease-time",
+        "grace-period=2h, grace-period",
         "group=, group",
         "rate-limits.logins.burst=0, rate-limits.logins"
     })
@@ -251,6 +253,8 @@ class CoordinationAutoConfigurationTest {
             RateLimiter logins = context.getBean(RateLimiter.class);
             becomeReady(context);
             assertThat(logins.tryAcquire("ann").join().isFallback()).isFalse();
+            assertThat(context.getBean(Coordination.class))
+                    .isSameAs(Coordination.open(cluster.node(0), "shop", RingOptions.exclusive()));
         });
     }
 }

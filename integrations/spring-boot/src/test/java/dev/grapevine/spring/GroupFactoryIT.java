@@ -21,12 +21,17 @@ class GroupFactoryIT {
     @Test
     void onALaptopTheGroupHasOneMember() {
         application
-                .withPropertyValues("spring.application.name=shop", "grapevine.coordination.lease-time=9s")
+                .withPropertyValues(
+                        "spring.application.name=shop",
+                        "grapevine.coordination.lease-time=9s",
+                        "grapevine.coordination.grace-period=2m")
                 .run(context -> assertThat(context.getBean(Coordination.class))
                         .isSameAs(Coordination.open(
                                 context.getBean(Grapevine.class),
                                 "shop",
-                                RingOptions.exclusive(1).withLeaseTime(ofSeconds(9)))));
+                                RingOptions.exclusive(1)
+                                        .withLeaseTime(ofSeconds(9))
+                                        .withGracePeriod(ofSeconds(120)))));
     }
 
     @ParameterizedTest
