@@ -211,7 +211,7 @@ public final class Job {
             Execution run = new Execution(runner, attempt, lock.session());
             execution = run;
             Runnable start = () -> runner.driver.executor().execute(() -> execute(run, triggerHeaders));
-            if (ExtensionHost.of(runner.node).hasArbiter()) runner.later(start);
+            if (ExtensionHost.of(runner.node).arbiterRecords() != null) runner.later(start);
             // With a data directory, the claim survives a crash of all members. Without one the flush fails at once.
             else
                 runner.later(

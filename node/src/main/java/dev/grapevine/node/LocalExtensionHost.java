@@ -17,6 +17,7 @@ import dev.grapevine.stack.ReadBarrier;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,12 +33,18 @@ record LocalExtensionHost(
         Suspension suspension,
         long heapBytes,
         Limits limits,
-        @Nullable ArbiterRecords arbiterRecords,
+        boolean hasArbiter,
+        AtomicReference<@Nullable ArbiterRecords> usedRecords,
         boolean hasSeeds)
         implements ExtensionHost {
     @Override
     public boolean hasSynced() {
         return health.hasSynced();
+    }
+
+    @Override
+    public @Nullable ArbiterRecords arbiterRecords() {
+        return usedRecords.get();
     }
 
     @Override
@@ -78,6 +85,7 @@ record LocalExtensionHost(
     @Override
     public void expectNoPeers() {
         rings.expectNoPeers();
+        usedRecords.set(null);
     }
 
     @Override

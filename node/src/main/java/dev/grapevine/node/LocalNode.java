@@ -86,6 +86,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -221,6 +222,9 @@ final class LocalNode implements Grapevine {
                 keyring(),
                 config.keyringFile(),
                 config.get(SettingTable.ALLOW_MANAGEMENT_WRITES));
+        LocalArbiterRecords jobRecords = config.arbiter == null
+                ? null
+                : new LocalArbiterRecords(config.arbiter, config.get(SettingTable.CLUSTER), driver, blocking, meters);
         extensionHost = new LocalExtensionHost(
                 extensions,
                 driver,
@@ -232,10 +236,8 @@ final class LocalNode implements Grapevine {
                 suspension,
                 config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes()),
                 machine.settings().protocols().limits(),
-                config.arbiter == null
-                        ? null
-                        : new LocalArbiterRecords(
-                                config.arbiter, config.get(SettingTable.CLUSTER), driver, blocking, meters),
+                config.arbiter != null,
+                new AtomicReference<>(jobRecords),
                 !config.seeds().isEmpty() || !config.seedProviders.isEmpty());
         ManagementHandler requests = new ManagementHandler(
                 driver, management, machine.settings(), !config.get(SettingTable.DISABLE_INSPECTION));

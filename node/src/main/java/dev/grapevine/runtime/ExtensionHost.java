@@ -43,11 +43,9 @@ public interface ExtensionHost {
     boolean hasSynced();
 
     /** Returns whether the node was built with an arbiter. */
-    default boolean hasArbiter() {
-        return arbiterRecords() != null;
-    }
+    boolean hasArbiter();
 
-    /** Returns the records of the node's arbiter; null without one. */
+    /** Returns the records of the node's arbiter; null without one, and after {@link #expectNoPeers}. */
     @Nullable
     ArbiterRecords arbiterRecords();
 

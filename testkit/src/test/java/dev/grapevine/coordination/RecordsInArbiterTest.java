@@ -1,6 +1,7 @@
 package dev.grapevine.coordination;
 
 import static dev.grapevine.coordination.Groups.group;
+import static dev.grapevine.coordination.Groups.rollOut;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -10,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Arbiter;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.RingOptions;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.InMemoryArbiter;
 import dev.grapevine.testkit.SimulatedCluster;
@@ -22,6 +25,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +45,15 @@ class RecordsInArbiterTest {
         IntConsumer beforeJobCall = member -> {};
 
         Store(SimulatedCluster cluster) {
-            cluster.settings(member -> Grapevine.builder("node-" + member).arbiter(client(member)));
+            this(cluster, () -> true);
+        }
+
+        /** @param isGiven whether a process that starts now has the arbiter */
+        Store(SimulatedCluster cluster, BooleanSupplier isGiven) {
+            cluster.settings(member -> {
+                Grapevine.Builder builder = Grapevine.builder("node-" + member);
+                return isGiven.getAsBoolean() ? builder.arbiter(client(member)) : builder;
+            });
         }
 
         private Arbiter client(int member) {
@@ -143,6 +156,33 @@ class RecordsInArbiterTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void aRolloutThatAddsTheArbiterBringsAPauseIntoItsStore(SimulatedCluster cluster) {
+        AtomicBoolean isGiven = new AtomicBoolean();
+        new Store(cluster, isGiven::get);
+        List<JobRun> runs = schedule(cluster, "j", EVERY_FIVE_SECONDS, JobOptions.DEFAULT);
+        group(cluster, 0).jobs().pause("j").join();
+        isGiven.set(true);
+        rollOut(cluster, 0, 1, 2);
+        cluster.runFor(ofSeconds(11));
+        cluster.up().forEach(Grapevine::close);
+        runs.clear();
+        cluster.add();
+        awaitGroup(cluster);
+        cluster.runFor(ofSeconds(6));
+        assertThat(runs).isEmpty();
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void slashesInNamesDoNotMixUpTheRecordsOfTwoGroups(SimulatedCluster cluster) {
+        new Store(cluster);
+        Jobs first = Coordination.open(cluster.node(0), "a", RingOptions.exclusive()).jobs();
+        Jobs second = Coordination.open(cluster.node(0), "a/r", RingOptions.exclusive()).jobs();
+        first.schedule("r/j", EVERY_FIVE_SECONDS, run -> {});
+        cluster.eventually("a run", ofSeconds(30), () -> !first.list().getFirst().runs().isEmpty());
+        assertThatThrownBy(second.trigger("j")::join).hasMessageContaining("no such job");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     void anOutageCancelsNoRunAndOnlyDelaysOccurrencesAndAPause(SimulatedCluster cluster) {
         Store store = new Store(cluster);
         List<JobRun> ticks = schedule(cluster, "tick", EVERY_FIVE_SECONDS, JobOptions.DEFAULT);
@@ -207,6 +247,17 @@ class RecordsInArbiterTest {
         store.beforeJobCall = member -> {};
         cluster.runFor(ofSeconds(12));
         assertEachOccurrenceRanOnce(cluster, runs);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aNodeThatIsIsolatedForATestLeavesTheRecordsAlone(SimulatedCluster cluster) {
+        List<Integer> callers = new ArrayList<>();
+        new Store(cluster).beforeJobCall = callers::add;
+        ExtensionHost.of(cluster.node(0)).expectNoPeers();
+        List<JobRun> runs = schedule(cluster, "j", EVERY_FIVE_SECONDS, JobOptions.DEFAULT);
+        cluster.runFor(ofSeconds(6));
+        assertThat(runs).isNotEmpty();
+        assertThat(callers).isEmpty();
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
