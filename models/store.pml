@@ -85,7 +85,7 @@ inline adopt(who, next) {
 inline change(p, others) { d_step {
   IS_CURRENT(p) && VOTES(p) && chosen < EPOCHS && !IN(p, others) && !REFUSES(p) ->
   CHOOSE(p, others | BIT(p), inherits[chosen] && evictIn[p] > 0);
-  WRITE(MAX(GRACE(chosen), (WITHOUT_KEEPING_THE_GRACE_IN_A_CHANGE -> 0 : grace)))
+  WRITE(MAX(GRACE(chosen), (WITHOUT_KEEPING_THE_GRACE_IN_A_CHANGE -> 0 : grace))); authority[chosen] = grace
 } }
 
 proctype process(byte me) {
@@ -97,7 +97,7 @@ end:
 
   /* A member without a vote may replace the voters, but inherits their grace period. */
   :: d_step { key != HandedOn && announced == chosen && !IN(me, voters[chosen]) && chosen < EPOCHS ->
-       adopt(me, chosen); CHOOSE(me, BIT(me), true); WRITE(LONG) }
+       adopt(me, chosen); CHOOSE(me, BIT(me), true); WRITE(LONG); authority[chosen] = grace }
 
   /* Only the writer and the previous voters learn a configuration from the store. They tell the others. */
   :: d_step { epoch[me] < chosen &&

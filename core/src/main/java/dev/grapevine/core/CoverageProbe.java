@@ -157,7 +157,7 @@ public enum CoverageProbe {
     LEASE_EXPIRED,
     /** A voter of an exclusive ring is replaced, or one is added. */
     VOTERS_CHANGED,
-    /** A voter reads from the arbiter that others have taken over. */
+    /** A voter reads from the arbiter that the ring has gone on without it. */
     VOTER_DEPOSED,
     /** A ring has more than {@link Limit#FLAT_TREE_MEMBERS} members that do not vote. */
     RENEWAL_BATCHED,
@@ -165,14 +165,16 @@ public enum CoverageProbe {
     CONFIGURATION_CAUGHT_UP,
     /** A majority of the voters of a ring without an arbiter has restarted, while another member kept running. */
     RING_RECOVERED,
-    /** Members that have lost their quorum take over a running ring through the arbiter. */
+    /** All members of a ring with an arbiter have stopped, and others take it over. */
     RING_TAKEN_OVER,
     /** A member without a quorum polls one that has a quorum, a later epoch or another recovery. */
     RECOVERY_REFUSED,
     /** A member opens an exclusive ring while its first members wait out the old leases. */
     RECOVERY_JOINED_LATE,
-    /** A member that is cut off challenges the record in the arbiter, and voters with a quorum clear it. */
-    CHALLENGE_ANSWERED,
+    /** The writer of a configuration falls silent, and another voter reads from the arbiter that it was chosen. */
+    CONFIGURATION_LEARNED_FROM_STORE,
+    /** All voters of a ring with an arbiter fall silent, and a member without a vote replaces them. */
+    VOTERS_REPLACED,
     /** A member is slow to release its keys, and a newcomer takes those of the others meanwhile. */
     HANDOFF_IN_PART,
     /** A member of a ring without a quorum is paused for over one and a half seconds. */

@@ -60,6 +60,11 @@ public interface ProtocolContext {
         return "";
     }
 
+    /** Returns whether some seed, configured or provided, is neither this node nor a live member, or may not be. */
+    default boolean hasSilentSeeds() {
+        return isJoining();
+    }
+
     /** Returns what the seed providers list besides the live members; null while one fails or has dropped this node. */
     default @Nullable List<Address> unreachableSeeds() {
         return List.of();

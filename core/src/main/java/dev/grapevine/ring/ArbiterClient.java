@@ -1,91 +1,117 @@
 package dev.grapevine.ring;
 
-import java.util.HashMap;
-import java.util.Map;
+import dev.grapevine.internal.Invariant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and writes one ring's {@link ArbiterRecord}, and knows how recent its copy is. */
+/** Reads and writes one ring's {@link ArbiterRecord}, one call at a time, and knows what follows from the results. */
 final class ArbiterClient {
-    private final Map<Long, Deadline> calls = new HashMap<>(); // when each began, by id; never iterated
-    private long callId;
-    private long readNanos; // when the next read is due
-    private long intervalNanos;
-    private boolean isPolling;
+    // A choice: a broken connection is replaced within a lease, and an outage costs two calls a second.
+    private static final long BACKOFF_NANOS = 2 * MemberLease.RETRY_NANOS;
+
+    // The driver reports a timeout itself, unless its queue is full.
+    private static final long LOST_NANOS = 2 * RingEvent.CallArbiter.TIMEOUT_NANOS;
+
+    /** @param written null for a read */
+    private record Call(long id, Deadline started, @Nullable ArbiterRecord written) {}
+
+    /** How the last call ended. */
+    private enum Outcome {
+        ANSWERED,
+        REFUSED,
+        FAILED
+    }
+
+    /** @param isOfWrite a store may take reads but no writes, so a read does not end this failure */
+    private record Failure(String text, boolean isOfWrite) {}
+
+    private @Nullable Call call;
+    private long lastCallId;
+    private Outcome outcome = Outcome.FAILED;
+    private @Nullable Failure failure;
+    private long endedNanos = -BACKOFF_NANOS; // of the last call
+    private long latencyNanos;
+
     private @Nullable String text;
     private ArbiterRecord record = ArbiterRecord.NONE;
-    private Deadline currentAt = Deadline.PAST;
-    private Deadline writtenAfter = Deadline.PAST;
     private long firstSeenNanos;
-    private boolean mayWrite;
-    private String error = "";
+    private int liveId = Attributes.NO_ARBITER;
+    private Deadline authority = Deadline.PAST;
 
-    /** Reads the record if that is due, even while an earlier call hangs. */
-    void poll(long intervalNanos, RingContext context) {
-        isPolling = true;
-        this.intervalNanos = intervalNanos;
-        if (context.nowNanos() < readNanos) return;
-        readNanos = context.nowNanos() + intervalNanos;
-        call(null, context);
+    void read(RingContext context) {
+        start(null, context);
     }
 
-    /** Stops until the next {@link #poll}, which reads at once. */
-    void pause() {
-        isPolling = false;
-        mayWrite = false;
-        readNanos = 0;
-        error = "";
-    }
-
-    /** Returns whether the last call has ended, and returned the record. */
-    boolean mayWrite() {
-        return mayWrite;
-    }
-
-    boolean isCalling() {
-        return !calls.isEmpty();
-    }
-
-    /** Replaces the record, if it is still the {@link #record} that this node knows. */
+    /** Replaces the record, if it is still the one that this node knows. That may happen even after a timeout. */
     void write(ArbiterRecord next, RingContext context) {
-        calls.clear();
-        readNanos = context.nowNanos() + intervalNanos;
-        call(next.format(), context);
+        Invariant.check(isCurrent(), "a write replaces a record that the store has just returned");
+        authority = authority.min(context.after(next.graceNanos()));
+        start(next, context);
     }
 
-    private void call(@Nullable String next, RingContext context) {
-        calls.put(++callId, context.after(0));
-        mayWrite = false;
-        context.callArbiter(callId, text, next);
+    private void start(@Nullable ArbiterRecord written, RingContext context) {
+        Invariant.check(context.nowNanos() >= readyNanos(), "calls do not overlap, so each result is newer than the last");
+        call = new Call(++lastCallId, context.after(0), written);
+        context.callArbiter(lastCallId, text, written == null ? null : written.format());
     }
 
     void onResult(RingCommand.ArbiterResult result, long nowNanos) {
-        Deadline asOf = calls.remove(result.id());
-        if (asOf == null) return;
+        Call ended = call;
+        if (ended == null || ended.id != result.id()) return;
+        call = null;
+        endedNanos = nowNanos;
+        latencyNanos = Math.clamp(nowNanos - ended.started.nanos(), latencyNanos * 9 / 10, RingEvent.CallArbiter.TIMEOUT_NANOS);
         String value = result.value();
         ArbiterRecord parsed = value == null ? ArbiterRecord.NONE : ArbiterRecord.parse(value);
-        error = parsed == null
-                ? "the arbiter's record is malformed: delete it while the members are connected"
-                : result.error();
-        if (parsed == null || !error.isEmpty()) return;
-        calls.clear(); // one that overlaps this call may have seen an older value
-        if (!Objects.equals(value, text)) {
-            writtenAfter = currentAt;
-            firstSeenNanos = nowNanos;
+        boolean isWrite = ended.written != null;
+        boolean hasChanged = !Objects.equals(value, text);
+        if (result.error() != null) fail(result.error(), isWrite);
+        else if (isWrite && value == null) outcome = Outcome.REFUSED;
+        else if (parsed == null) fail("the arbiter's record is malformed: delete it while the members are connected", false);
+        else if (outcome == Outcome.REFUSED && !hasChanged)
+            fail("the arbiter refused a write although its record is unchanged", true);
+        else {
+            outcome = Outcome.ANSWERED;
+            if (failure != null && (hasChanged || !failure.isOfWrite)) failure = null;
+            if (hasChanged) firstSeenNanos = nowNanos;
+            if (hasChanged && text != null && parsed.epoch() > 0) liveId = parsed.id();
+            if (isWrite && parsed.epoch() > 0) authority = ended.started.plus(parsed.graceNanos());
+            text = value;
+            record = parsed;
         }
-        text = value;
-        record = parsed;
-        currentAt = asOf;
-        mayWrite = true;
+    }
+
+    private void fail(String problem, boolean isOfWrite) {
+        outcome = Outcome.FAILED;
+        failure = new Failure(problem, isOfWrite || failure != null && failure.isOfWrite);
     }
 
     ArbiterRecord record() {
         return record;
     }
 
-    /** Returns a time before which nobody can have seen a challenge that is still open, or will be. */
-    Deadline unchallengedAt() {
-        return record.isChallenged() ? writtenAfter : currentAt;
+    /** Returns whether the last call has returned the record. */
+    boolean isCurrent() {
+        return outcome == Outcome.ANSWERED;
+    }
+
+    boolean isAbsent() {
+        return isCurrent() && text == null;
+    }
+
+    /** Returns when the last call ended; negative before the first. */
+    long endedNanos() {
+        return endedNanos;
+    }
+
+    /** Returns from when on the next call may start. */
+    long readyNanos() {
+        return call != null ? call.started.nanos() + LOST_NANOS : outcome == Outcome.FAILED ? endedNanos + BACKOFF_NANOS : 0;
+    }
+
+    /** Returns about the longest time that a recent call took. */
+    long latencyNanos() {
+        return latencyNanos;
     }
 
     /** Returns since when this node has known the present value. */
@@ -93,12 +119,24 @@ final class ArbiterClient {
         return firstSeenNanos;
     }
 
-    /** Returns why the last call failed; empty if it did not. */
-    String error() {
-        return error;
+    /** Returns whether this node has seen a ring write the record with this id. A copy of the store does not change. */
+    boolean hasSeenWrites(int id) {
+        return id == liveId;
     }
 
-    long nextDeadlineNanos() {
-        return isPolling ? readNanos : Long.MAX_VALUE;
+    /** Returns until when nobody who knows only the record can take over, judged by this node's own writes. */
+    Deadline authority() {
+        return authority;
+    }
+
+    /** Returns why calls fail; null if they do not. */
+    @Nullable
+    String failure() {
+        return failure == null ? null : failure.text;
+    }
+
+    /** Forgets a failure, for a node that makes no more calls and so cannot tell when it ends. */
+    void forgetFailure() {
+        failure = null;
     }
 }

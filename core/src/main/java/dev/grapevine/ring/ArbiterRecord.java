@@ -1,58 +1,51 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.core.Address;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the arbiter stores for one ring, as a line that an operator can read.
+ * What the arbiter stores for one ring, as a line that an operator can read. It names a configuration by its epoch and
+ * leader. The members pass on the configuration itself, which can be large.
  *
- * @param term the {@link Configuration#firstEpoch} of the only configurations that may grant leases; 0 for none
- * @param epoch a member that had an entry in this epoch or later may take over on its own
- * @param leaseTime the longest that is in use
- * @param isChallenged whether somebody is waiting to take over
- * @param voters who may be running without the arbiter; empty if the ring cannot
+ * @param id drawn when the record is created, and tells two arbiters apart
+ * @param epoch 0 in a record that names no configuration yet
+ * @param leader the id of the process that wrote the configuration
+ * @param graceMillis no lease lasts longer than this from the start of the write
  * @param nonce makes each write a new value
  */
-record ArbiterRecord(
-        long term, long epoch, LeaseTime leaseTime, boolean isChallenged, List<Address> voters, long nonce) {
-    /** Stands for a record that does not exist. */
-    static final ArbiterRecord NONE = new ArbiterRecord(0, 0, new LeaseTime(LeaseTime.MIN_MILLIS), false, List.of(), 0);
+record ArbiterRecord(int id, long epoch, long leader, int graceMillis, long nonce) {
+    /** Stands for a record that does not exist, or has not been read. */
+    static final ArbiterRecord NONE = new ArbiterRecord(Attributes.UNKNOWN_ARBITER, 0, 0, 0, 0);
 
-    private static final Pattern FORMAT =
-            Pattern.compile("term=([0-9]{1,18}) epoch=([0-9]{1,18}) leaseMillis=([0-9]{4,6}) challenged=(true|false)"
-                    + " voters=([^ ]{0,1500}) nonce=([0-9a-f]{1,16})( .*)?");
+    static final int MAX_GRACE_MILLIS = 9_999_999;
+
+    private static final Pattern FORMAT = Pattern.compile("id=([1-9][0-9]{1,7}) epoch=([0-9]{1,18})"
+            + " leader=([0-9a-f]{1,16}) graceMillis=([0-9]{1,7}) nonce=([0-9a-f]{1,16})( .*)?");
 
     /** Returns null if the text is no record. Later versions may append fields. */
     static @Nullable ArbiterRecord parse(String text) {
         Matcher fields = FORMAT.matcher(text);
         if (!fields.matches()) return null;
-        List<Address> voters = new ArrayList<>();
-        for (String voter : fields.group(5).split(",", -1)) {
-            Address address = Address.parse(voter, 0);
-            if (address != null) voters.add(address);
-            else if (!voter.isEmpty()) return null;
-        }
         return new ArbiterRecord(
-                Long.parseLong(fields.group(1)),
+                Integer.parseInt(fields.group(1)),
                 Long.parseLong(fields.group(2)),
-                new LeaseTime(Integer.parseInt(fields.group(3))),
-                Boolean.parseBoolean(fields.group(4)),
-                voters,
-                Long.parseUnsignedLong(fields.group(6), 16));
-    }
-
-    ArbiterRecord withChallenge(boolean challenged, long nextNonce) {
-        return new ArbiterRecord(term, epoch, leaseTime, challenged, voters, nextNonce);
+                Long.parseUnsignedLong(fields.group(3), 16),
+                Integer.parseInt(fields.group(4)),
+                Long.parseUnsignedLong(fields.group(5), 16));
     }
 
     String format() {
-        return "term=" + term + " epoch=" + epoch + " leaseMillis=" + leaseTime.millis() + " challenged=" + isChallenged
-                + " voters="
-                + String.join(",", voters.stream().map(Address::toString).toList()) + " nonce="
-                + Long.toHexString(nonce);
+        return "id=" + id + " epoch=" + epoch + " leader=" + Long.toHexString(leader) + " graceMillis=" + graceMillis
+                + " nonce=" + Long.toHexString(nonce);
+    }
+
+    long graceNanos() {
+        return graceMillis * 1_000_000L;
+    }
+
+    /** Returns whether the voters of this configuration may replace the record. It is older only if it was lost. */
+    boolean belongsTo(Configuration configuration) {
+        return epoch < configuration.epoch() || epoch == configuration.epoch() && leader == configuration.leader();
     }
 }

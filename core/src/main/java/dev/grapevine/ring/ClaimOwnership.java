@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ownership in a ring without a quorum, which follows the member list and so stays available in a partition.
@@ -80,7 +81,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     private long acquireNanos = Long.MAX_VALUE;
     private long refreshNanos;
     private Deadline validUntil = Deadline.PAST;
-    private String unavailableReason = "";
+    private @Nullable Obstacle obstacle;
 
     ClaimOwnership(Holdings holdings) {
         this.holdings = holdings;
@@ -119,10 +120,10 @@ final class ClaimOwnership implements OwnershipStrategy {
             table = members.owners(table);
             untried.addAll(claims.keySet());
         }
-        unavailableReason = waitReason(goal, context);
+        obstacle = goal.weight() == ABSENT ? null : members.expected() > 0 ? Obstacle.Plain.NOT_EXCLUSIVE : Obstacle.ofMembership(context.node());
         if (hasStarted && context.hasPassed(validUntil)) CoverageProbe.CLAIM_LAPSED.hit();
         if (hasStarted && context.hasPassed(validUntil)) flaps++;
-        if (context.hasPassed(validUntil) || !unavailableReason.isEmpty()) {
+        if (context.hasPassed(validUntil) || obstacle != null) {
             holdings.clear();
             startClaim(context);
             needsFreshGrants = hasStarted;
@@ -141,7 +142,7 @@ final class ClaimOwnership implements OwnershipStrategy {
         if (weight > announcedWeight || holdings.isReleased()) announcedWeight = weight;
         Invariant.check(announcedWeight >= weight, "a member announces a higher weight before it claims slots for it");
         Invariant.check(
-                weight > 0 && unavailableReason.isEmpty() || holdings.slots().isEmpty(),
+                weight > 0 && obstacle == null || holdings.slots().isEmpty(),
                 "a member that takes no part holds no slots");
         if (holdings.isReleased()) grantClaims(context);
         advanceClaimBarrier(context);
@@ -150,7 +151,7 @@ final class ClaimOwnership implements OwnershipStrategy {
 
     private void advanceClaimBarrier(RingContext context) {
         barrier.advance(members, holdings.isReleased(), isEstablished, context);
-        if (isEstablished || !unavailableReason.isEmpty() || !isAnnounced(context)) return;
+        if (isEstablished || obstacle != null || !isAnnounced(context)) return;
         hasStarted = true;
         if (needsFreshGrants || !ClaimBarrier.isNeeded(members, context)) return;
         if (firstClaimNanos == 0)
@@ -163,12 +164,6 @@ final class ClaimOwnership implements OwnershipStrategy {
         CoverageProbe.CLAIM_AGREED_ALONG_TREE.hit();
         isEstablished = true;
         update(context);
-    }
-
-    private String waitReason(Goal goal, RingContext context) {
-        if (goal.weight() == ABSENT) return "";
-        if (members.expected() > 0) return "other members have opened it as exclusive, and this node has not";
-        return RingProtocol.membershipWaitReason(context.node());
     }
 
     private void startClaim(RingContext context) {
@@ -184,7 +179,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     /** Releases the slots that the member list gives to others, and takes those that are free. */
     private void update(RingContext context) {
         needsUpdate = false;
-        boolean mayAcquire = unavailableReason.isEmpty() && context.nowNanos() >= settledNanos && isAnnounced(context);
+        boolean mayAcquire = obstacle == null && context.nowNanos() >= settledNanos && isAnnounced(context);
         acquireNanos = context.nowNanos() < settledNanos ? settledNanos : Long.MAX_VALUE;
         if (!mayAcquire && holdings.slots().isEmpty()) return;
         if (mayAcquire && !isEstablished)
@@ -251,7 +246,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     }
 
     private long nextClaimNanos() {
-        if (isEstablished || weight == ABSENT || !unavailableReason.isEmpty()) return Long.MAX_VALUE;
+        if (isEstablished || weight == ABSENT || obstacle != null) return Long.MAX_VALUE;
         long intervalNanos = RETRY_NANOS + members.live().size() * RETRY_NANOS_PER_MEMBER;
         long retryNanos = claimsSent == 0
                 ? 0
@@ -299,7 +294,7 @@ final class ClaimOwnership implements OwnershipStrategy {
 
     @Override
     public OwnerTable owners() {
-        return unavailableReason.isEmpty() ? table : OwnerTable.EMPTY;
+        return obstacle == null ? table : OwnerTable.EMPTY;
     }
 
     @Override
@@ -308,15 +303,15 @@ final class ClaimOwnership implements OwnershipStrategy {
     }
 
     @Override
-    public String warning() {
+    public @Nullable String warning() {
         return claimsSent < CLAIMS_BEFORE_WARNING || isEstablished || awaited.isEmpty()
-                ? ""
+                ? null
                 : "has keys without an owner until these members release them to this node: "
                         + RingMembers.list(awaited);
     }
 
     @Override
-    public String unavailableReason() {
-        return unavailableReason;
+    public @Nullable Obstacle obstacle() {
+        return obstacle;
     }
 }

@@ -10,19 +10,21 @@ import dev.grapevine.wire.Hash;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who votes and who holds keys in a ring with a quorum. The voters of each configuration choose the next one by Paxos.
+ * Who votes and who holds keys in a ring with a quorum. Its voters choose the next one, by Paxos or in the arbiter's store.
  * Members appear as processes, with a random id, since a restarted member has forgotten what it promised.
  *
  * @param epoch grows with every change, and is the fencing token of the slots acquired under this configuration
  * @param firstEpoch of the cold start or recovery that this configuration descends from
  * @param votersEpoch in which {@code voters} or {@code targetVoters} last changed
- * @param targetVoters the number of voters that the ring should have; a lease takes a majority of it
+ * @param targetVoters the number of voters that the ring should have; without an arbiter, a lease takes a majority of it
  * @param lastLeaver the last member that gave up its vote; empty for none. Its name breaks a tie in a {@link QuorumRecovery}
  * @param entries the members that may hold a lease, sorted by name
- * @param rivals the processes without an entry that the arbiter would still allow a {@link Takeover}, or {@link #ANYONE}
+ * @param arbiter the {@link ArbiterRecord#id} of the store that keeps it; {@link Attributes#NO_ARBITER} for Paxos
+ * @param inheritedMillis for how long the voters of an earlier configuration may still grant leases; usually 0
  */
 record Configuration(
         long epoch,
@@ -32,13 +34,11 @@ record Configuration(
         List<Process> voters,
         String lastLeaver,
         List<Entry> entries,
-        List<Long> rivals)
+        int arbiter,
+        int inheritedMillis)
         implements Encodable {
     /** The configuration of a node that knows none. */
-    static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), "", List.of(), List.of());
-
-    /** The {@link #rivals} of a ring that must not run without its arbiter. */
-    static final List<Long> ANYONE = List.of(0L);
+    static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), "", List.of(), Attributes.NO_ARBITER, 0);
 
     /** Every voter renews its lease with every other, so their number is limited. */
     static final int MAX_VOTERS = 25;
@@ -111,32 +111,51 @@ record Configuration(
         return Math.min(expected, MAX_VOTERS);
     }
 
-    /** Returns whether all of these have an arbiter, so that it replaces the majority of the expected members. */
-    static boolean haveArbiter(List<Entry> entries) {
-        return entries.stream().allMatch(entry -> entry.attributes.arbiter() != ArbiterUse.NEVER);
+    /** Returns whether a member with this expected size would leave so many members without a quorum. */
+    boolean wouldStop(int expected, int members) {
+        return targetVotersFor(expected) > targetVoters && majority(targetVotersFor(expected)) > members;
     }
 
-    /** Returns whether being in touch with each other tells these members nothing: one fault can cut them all off. */
-    static boolean alwaysNeedArbiter(List<Entry> entries) {
-        return haveArbiter(entries)
-                && (entries.stream().anyMatch(entry -> entry.attributes.arbiter() == ArbiterUse.ALWAYS)
-                        || entries.stream()
-                                .skip(1)
-                                .allMatch(entry -> entry.attributes.sharesHostWith(entries.getFirst().attributes)));
+    boolean hasArbiter() {
+        return arbiter != Attributes.NO_ARBITER;
+    }
+
+    /** Returns the id of the voter that writes the arbiter's record; 0 if there is no voter. */
+    long leader() {
+        return voters.isEmpty() ? 0 : voters.getFirst().id();
+    }
+
+    /** Returns this configuration with this voter first. */
+    Configuration ledBy(Process leader) {
+        if (voters.isEmpty() || leader.id() == leader()) return this;
+        List<Process> ordered = Stream.concat(Stream.of(leader), voters.stream()).distinct().limit(MAX_VOTERS).toList();
+        return new Configuration(epoch, firstEpoch, epoch, targetVoters, ordered, "", entries, arbiter, inheritedMillis);
+    }
+
+    /** Returns this configuration as an arbiter keeps it. All members vote, as far as there is room. */
+    Configuration keptBy(int id, Process leader) {
+        List<Process> all = VoterPlacement.choose(MAX_VOTERS, List.of(), entries).stream().map(Entry::process).toList();
+        return new Configuration(epoch, firstEpoch, epoch, MAX_VOTERS, all, "", entries, id, 0).ledBy(leader);
+    }
+
+    /** Returns the successor in which one member has replaced all voters without their consent. */
+    Configuration inheritedBy(Process member, int graceMillis, int epochStep) {
+        long next = epoch + epochStep;
+        return new Configuration(next, firstEpoch, next, targetVoters, List.of(member), "", entries, arbiter, Math.max(inheritedMillis, graceMillis));
     }
 
     LeaseTime longestLease() {
         return entries.stream().map(Entry::leaseTime).reduce(new LeaseTime(LeaseTime.MIN_MILLIS), LeaseTime::max);
     }
 
-    /** Returns how many voters choose the next configuration. */
+    /** Returns how many voters a member must reach: those that choose the next configuration, or with an arbiter all. */
     int paxosQuorum() {
-        return majority(voters.size());
+        return hasArbiter() ? Math.max(1, voters.size()) : majority(voters.size());
     }
 
     /** Returns how many voters make a lease. It is never less than {@link #paxosQuorum}. */
     int leaseQuorum() {
-        return majority(targetVoters);
+        return hasArbiter() ? paxosQuorum() : majority(targetVoters);
     }
 
     /** Returns the index of this process among the voters; -1 if it is none. */
@@ -159,7 +178,7 @@ record Configuration(
 
     Configuration with(List<Process> otherVoters, List<Entry> otherEntries) {
         return new Configuration(
-                epoch, firstEpoch, votersEpoch, targetVoters, otherVoters, lastLeaver, otherEntries, rivals);
+                epoch, firstEpoch, votersEpoch, targetVoters, otherVoters, lastLeaver, otherEntries, arbiter, inheritedMillis);
     }
 
     /** Returns a hash that also tells apart the configurations of two recoveries that drew the same epoch. */
@@ -196,7 +215,8 @@ record Configuration(
                         14,
                         Entry.PROTOTYPE,
                         (entry, fields) -> entry.visitFields(fields, visitedEpoch)),
-                RingMessage.ids(rivals, f));
+                f.varint(arbiter, 0, Attributes.MAX_ARBITER),
+                f.varint(inheritedMillis, 0, ArbiterRecord.MAX_GRACE_MILLIS));
         if (f.isReading()) f.check(visited.isValid());
         return visited;
     }

@@ -31,6 +31,11 @@ final class LeaseHolder {
     private final OwnSlots ownSlots = new OwnSlots();
     private OwnerTable table = OwnerTable.EMPTY;
     private RingMembers listed = RingMembers.NONE;
+    private OwnerTable listedOwners = OwnerTable.EMPTY;
+    private boolean areOwnersListed = true;
+    private boolean hasFailedOwner;
+    private boolean hasDifferentArbiters;
+    private long epochToEnd;
     private long lastSince;
     private boolean isSettled;
     private boolean isLeased;
@@ -65,6 +70,9 @@ final class LeaseHolder {
             session = 0;
             grantedUntilNanos = context.nowNanos() + lease.time().durationNanos();
         }
+        // With an arbiter a voter drops those that it does not hear, or is dropped. So it keeps its entry in an outage.
+        if (next.hasArbiter() && next.voterIndex(process) >= 0) grantedUntilNanos = Long.MAX_VALUE;
+        else grantedUntilNanos = Math.min(grantedUntilNanos, context.nowNanos() + lease.time().durationNanos());
         // What others have said about this node's slots holds until it claims more.
         if (entry == null || before == null || entry.since() != before.since()) releasing.clear();
         releasing.keySet().removeIf(other -> next.entry(other) == null);
@@ -74,6 +82,12 @@ final class LeaseHolder {
         voters = List.of();
         absentVoters = List.of();
         weight = entry == null ? OwnershipStrategy.ABSENT : entry.weight();
+        hasDifferentArbiters = !next.hasArbiter()
+                && next.entries().stream()
+                        .mapToInt(other -> other.attributes().arbiter())
+                        .filter(id -> id >= Attributes.MIN_ARBITER)
+                        .distinct()
+                        .count() > 1;
         lastSince = next.lastSince();
         isSettled = next.entries().stream().allMatch(other -> other.released() >= lastSince);
         if (isSettled) releasing.clear();
@@ -83,6 +97,7 @@ final class LeaseHolder {
 
     void onMembers(RingMembers next, RingContext context) {
         listed = next;
+        areOwnersListed = false;
         refreshTable(context);
     }
 
@@ -105,6 +120,23 @@ final class LeaseHolder {
                                     RingMembers.zone(context.node().member(other.name()))));
         }
         table = table.with(participants);
+        hasFailedOwner = listed.failed().stream().anyMatch(name -> table.indexOf(name) >= 0);
+    }
+
+    /** Returns the owners for a node that does not take part, and so has only the member list. */
+    OwnerTable listedOwners() {
+        if (!areOwnersListed) listedOwners = listed.owners(listedOwners);
+        areOwnersListed = true;
+        return listedOwners;
+    }
+
+    boolean hasFailedOwner() {
+        return hasFailedOwner;
+    }
+
+    /** Asks for a successor of this epoch, even if nothing else changes. */
+    void endEpoch(long epoch) {
+        epochToEnd = epoch;
     }
 
     private List<Entry> owners() {
@@ -133,8 +165,7 @@ final class LeaseHolder {
         long now = context.nowNanos();
         checkLease(context);
         // A node that can send but not receive would otherwise keep its entry, and its keys would have no owner.
-        resignNanos =
-                entry == null || now < grantedUntilNanos ? Long.MAX_VALUE : Math.min(resignNanos, now + GRACE_NANOS);
+        resignNanos = entry == null || now < grantedUntilNanos ? Long.MAX_VALUE : Math.min(resignNanos, now + GRACE_NANOS);
         if (now >= resignNanos && !isResigning) CoverageProbe.LEASE_RESIGNED.hit();
         if (now >= resignNanos) isResigning = true;
         int limit = isResigning ? OwnershipStrategy.ABSENT : Math.min(weight, goal.weight());
@@ -151,6 +182,7 @@ final class LeaseHolder {
             holdings.set(leased ? slots(context.selfName()) : Slots.NONE, configuration.epoch());
         }
         Invariant.check(isLeased || holdings.slots().isEmpty(), "a member without a lease holds no slots");
+        Invariant.check(!isLeased || !context.hasPassed(lease.until()), "a lease holds on both clocks");
         Invariant.check(isLeased || session == 0, "a session ends with its lease");
     }
 
@@ -185,39 +217,23 @@ final class LeaseHolder {
     /**
      * Returns the report for the present epoch.
      *
-     * @param isLeaving whether the node gives up its vote
+     * @param mayJoin whether the node has the ring's arbiter
+     * @param isLeaving whether it gives up its vote
      */
-    Report report(Goal goal, Attributes attributes, boolean isLeaving, RingContext context) {
+    Report report(Goal goal, Attributes attributes, boolean mayJoin, boolean isLeaving, RingContext context) {
         Invariant.check(
                 entry != null && !isResigning || holdings.slots().isEmpty(),
                 "a member gives up its slots before its entry");
-        if (entry == null) {
-            // Slots would be without an owner if they went to a node that cannot get a lease.
-            boolean joins = goal.weight() != OwnershipStrategy.ABSENT && lease.reachesQuorum(context.nowNanos());
-            return new Report(
-                    joins ? context.selfName() : "",
-                    joins ? goal.weight() : OwnershipStrategy.ABSENT,
-                    attributes,
-                    false,
-                    isLeaving,
-                    false);
-        }
-        if (isResigning)
-            return new Report(
-                    "",
-                    OwnershipStrategy.ABSENT,
-                    attributes,
-                    false,
-                    isLeaving,
-                    goal.weight() != OwnershipStrategy.ABSENT);
-        if (!holdings.isReleased()) return new Report("", entry.weight(), attributes, false, false, false);
-        return new Report(
-                "",
-                weight < entry.weight() ? weight : goal.weight(),
-                attributes,
-                entry.released() < lastSince,
-                isLeaving,
-                false);
+        boolean isCutOff = !lease.reachesQuorum(context.nowNanos());
+        boolean endsEpoch = epochToEnd == configuration.epoch();
+        // Slots would be without an owner if they went to a node that cannot get a lease.
+        if (entry == null && goal.weight() != OwnershipStrategy.ABSENT && mayJoin && !isCutOff)
+            return new Report(context.selfName(), goal.weight(), attributes, false, isLeaving, false, false);
+        if (entry == null || isResigning)
+            return new Report("", OwnershipStrategy.ABSENT, attributes, false, isLeaving, isCutOff, false);
+        if (!holdings.isReleased()) return new Report("", entry.weight(), attributes, false, false, isCutOff, endsEpoch);
+        int wanted = weight < entry.weight() ? weight : goal.weight();
+        return new Report("", wanted, attributes, entry.released() < lastSince, isLeaving, isCutOff, endsEpoch);
     }
 
     /** Returns whether the voters must act on this report, so that it should not wait for the next renewal. */
@@ -228,6 +244,7 @@ final class LeaseHolder {
 
     boolean keepsEntry(Report report) {
         return entry != null
+                && !report.endsEpoch()
                 && report.weight() == entry.weight()
                 && report.attributes().equals(entry.attributes());
     }
@@ -236,6 +253,11 @@ final class LeaseHolder {
         if (entry == null || isResigning) return Long.MAX_VALUE;
         long giveUp = resignNanos == Long.MAX_VALUE ? grantedUntilNanos : resignNanos;
         return isLeased ? Math.min(giveUp, lease.until().nanos()) : giveUp;
+    }
+
+    /** Returns whether a ring that Paxos keeps cannot be handed to an arbiter, although several members have one. */
+    boolean hasDifferentArbiters() {
+        return hasDifferentArbiters;
     }
 
     boolean hasEntry() {

@@ -42,9 +42,9 @@ public record LeaseTime(int millis) {
         return renewNanos() + overdueNanos();
     }
 
-    /** Returns for how long one confirmation extends a {@link TermLease}. */
-    long termNanos() {
-        return 2 * durationNanos();
+    /** Returns after what silence a node stops relying on a parent or a voter, which leaves it time to find another way. */
+    long silenceNanos() {
+        return durationNanos() / 2;
     }
 
     LeaseTime max(LeaseTime other) {

@@ -6,7 +6,6 @@ import dev.grapevine.ring.RingMessage.Renewal;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.List;
 
 /**
  * The holder's side of a lease (Gray and Cheriton 1989). It runs from the moment at which a renewal was sent that a
@@ -24,10 +23,11 @@ final class MemberLease {
     private int nextRound;
     private Configuration configuration = Configuration.NONE;
     private Deadline[] granted = {}; // by voter
-    private Deadline[] usable = {}; // by voter: the part of the grant that is within the voter's term
-    private int[] nonces = {}; // by voter
+    private Deadline[] usable = {}; // by voter: the part of the grant that is within the leader's authority
     private long[] heardNanos = {}; // by voter
     private long[] roundTripNanos = {}; // by voter: the last one measured
+    private long votersChangedNanos;
+    private int leaderAuthorityMillis = Integer.MAX_VALUE;
     private Deadline until = Deadline.PAST;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
@@ -37,7 +37,7 @@ final class MemberLease {
     }
 
     /** Grants of different sets of voters do not add up, but a lease that they have made remains valid. */
-    void onConfiguration(Configuration next) {
+    void onConfiguration(Configuration next, long nowNanos) {
         Invariant.check(
                 next.leaseQuorum() >= next.paxosQuorum(), "the voters of any lease overlap those of any eviction");
         Configuration previous = configuration;
@@ -47,8 +47,8 @@ final class MemberLease {
         long roundTripBefore = roundTripNanos();
         granted = new Deadline[next.voters().size()];
         usable = new Deadline[granted.length];
-        int[] noncesBefore = nonces;
-        nonces = new int[granted.length];
+        votersChangedNanos = nowNanos;
+        leaderAuthorityMillis = Integer.MAX_VALUE;
         heardNanos = new long[granted.length];
         roundTripNanos = new long[granted.length];
         Arrays.fill(roundTripNanos, roundTripBefore);
@@ -56,7 +56,6 @@ final class MemberLease {
             int before = previous.voterIndex(next.voters().get(index).id());
             granted[index] = Deadline.PAST;
             usable[index] = Deadline.PAST;
-            nonces[index] = before < 0 ? 0 : noncesBefore[before];
             heardNanos[index] = before < 0 ? -time.contactNanos() : heardBefore[before];
         }
     }
@@ -82,28 +81,9 @@ final class MemberLease {
     }
 
     /** Returns when a recent renewal was started; {@link Deadline#PAST} for any other number. */
-    Deadline sentAt(int number) {
+    private Deadline sentAt(int number) {
         for (Round round : rounds) if (round.number() == number) return round.sent();
         return Deadline.PAST;
-    }
-
-    int nonce(int index) {
-        return nonces[index];
-    }
-
-    /** Returns the nonces by voter; empty if no voter has sent one. */
-    List<Integer> nonces() {
-        for (int nonce : nonces)
-            if (nonce != 0) return Arrays.stream(nonces).boxed().toList();
-        return List.of();
-    }
-
-    /** Takes the nonces that are newer. They are round numbers, which wrap around. */
-    void onNonces(List<Integer> byVoter) {
-        for (int index = 0; index < Math.min(nonces.length, byVoter.size()); index++) {
-            int nonce = byVoter.get(index);
-            if (nonce != 0 && (nonces[index] == 0 || nonce - nonces[index] > 0)) nonces[index] = nonce;
-        }
     }
 
     void onRenewal(Renewal renewal, long nowNanos) {
@@ -112,7 +92,7 @@ final class MemberLease {
         if (index < 0 || sent.equals(Deadline.PAST)) return;
         heardNanos[index] = nowNanos;
         roundTripNanos[index] = nowNanos - sent.nanos();
-        nonces[index] = renewal.nonce();
+        if (index == 0 && renewal.epoch() == configuration.epoch()) leaderAuthorityMillis = renewal.maxMillis();
         if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
         onGrant(index, sent, renewal.maxMillis());
         extend();
@@ -181,6 +161,22 @@ final class MemberLease {
     /** Returns whether this voter has granted a renewal that was sent at or after the given time. */
     boolean hasGranted(int index, long sinceNanos) {
         return usable[index].nanos() >= sinceNanos + time.durationNanos();
+    }
+
+    /** Returns when this voter last responded; if it never has, when the voters changed. */
+    long heardNanos(int index) {
+        return heardNanos[index] < 0 ? votersChangedNanos : heardNanos[index];
+    }
+
+    long lastHeardNanos() {
+        long last = -time.contactNanos();
+        for (int index = 0; index < heardNanos.length; index++) last = Math.max(last, heardNanos(index));
+        return last;
+    }
+
+    /** Returns the last {@link Renewal#maxMillis} of the first voter. */
+    int leaderAuthorityMillis() {
+        return leaderAuthorityMillis;
     }
 
     boolean isReachable(int index, long nowNanos) {

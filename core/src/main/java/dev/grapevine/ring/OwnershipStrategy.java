@@ -3,6 +3,7 @@ package dev.grapevine.ring;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Decides which slots this node holds in one ring: {@link LeaseOwnership} with a quorum, else {@link ClaimOwnership}. */
 sealed interface OwnershipStrategy permits LeaseOwnership, ClaimOwnership {
@@ -29,9 +30,17 @@ sealed interface OwnershipStrategy permits LeaseOwnership, ClaimOwnership {
 
     default void onArbiterResult(RingCommand.ArbiterResult result, long nowNanos) {}
 
-    /** Returns why the arbiter does not work; empty if it does, or this node does not need it. */
-    default String arbiterError() {
-        return "";
+    /** See {@link RingCommand.EndEpoch}. */
+    default void endEpoch(long epoch) {}
+
+    /** Returns why the arbiter does not work; null if it does, or this node does not need it. */
+    default @Nullable String arbiterFailure() {
+        return null;
+    }
+
+    /** Returns whether the members must agree on the ring's expected size. */
+    default boolean needsSize() {
+        return true;
     }
 
     /** Returns how often this node has lost all its keys because it was silent. */
@@ -56,13 +65,13 @@ sealed interface OwnershipStrategy permits LeaseOwnership, ClaimOwnership {
 
     boolean isStable();
 
-    /** Returns what holds up a hand-off; empty if nothing does. */
-    default String warning() {
-        return "";
-    }
+    /** Returns what holds up a hand-off; null if nothing does. */
+    @Nullable
+    String warning();
 
-    /** Returns why this node cannot own keys now; empty if it can. */
-    String unavailableReason();
+    /** Returns why this node cannot own keys now; null if it can. */
+    @Nullable
+    Obstacle obstacle();
 
     default RingView view(String ring) {
         return new RingView(ring, 0, 0, List.of(), List.of());

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Collects the members' reports for one epoch, and derives the next configuration from them. */
 final class Planner {
@@ -22,7 +22,7 @@ final class Planner {
     private final Map<String, Entry> joiners = new TreeMap<>();
 
     private final Set<Long> released = new HashSet<>(); // never iterated
-    private boolean isRecorded;
+    private final Set<Long> connected = new HashSet<>(); // that reach their quorum; never iterated
     private boolean mustEndEpoch;
 
     Planner(Configuration current, int epochStep) {
@@ -33,50 +33,35 @@ final class Planner {
 
     /** Records the report of an entry or a voter. Returns whether it is new. */
     boolean onReport(long process, Report report) {
-        if (report.isReleased()) onReleased(process);
+        if (report.isReleased()) released.add(process);
+        if (report.isCutOff()) connected.remove(process);
+        else connected.add(process);
+        mustEndEpoch |= report.endsEpoch();
         return !report.equals(reports.put(process, report));
     }
 
-    /** Records that an entry has released this epoch. Returns whether that is new. */
-    boolean onReleased(long process) {
-        return released.add(process);
+    /** Records the renewal of an entry that wants nothing changed. Returns whether there is news in it. */
+    boolean onBatched(long process, boolean isReleased) {
+        boolean isSpare = connected.add(process) && current.voters().size() < current.targetVoters();
+        return isReleased && released.add(process) || isSpare;
     }
 
     /** Records a request for an entry. Returns whether it is new. */
     boolean onJoin(long process, Report report) {
         Entry entry =
                 new Entry(new Process(report.joinAs(), process), report.weight(), report.attributes(), epoch, epoch);
+        connected.add(process);
         return !entry.equals(joiners.put(report.joinAs(), entry));
-    }
-
-    /** Notes that the arbiter has this epoch. Returns whether that is new. */
-    boolean onRecorded() {
-        boolean isNew = !isRecorded;
-        isRecorded = true;
-        return isNew;
-    }
-
-    void endEpoch() {
-        mustEndEpoch = true;
     }
 
     /** Returns whether a plan differs from the present configuration in more than its epoch, or a new epoch is wanted. */
     boolean differs(Configuration plan) {
         return mustEndEpoch
                 || plan.votersEpoch() != current.votersEpoch()
-                || !plan.entries().equals(current.entries())
-                || !plan.rivals().equals(current.rivals());
+                || !plan.entries().equals(current.entries());
     }
 
-    /**
-     * Returns the next configuration.
-     *
-     * @param expired the processes to evict
-     * @param overdue those that may soon be evicted. A change of voters would delay that by a lease, so it waits
-     *     unless a voter is leaving
-     * @param reachable the voters that respond
-     */
-    Configuration plan(Set<Long> expired, Set<Long> overdue, Set<Long> reachable) {
+    private Map<String, Entry> entries(Set<Long> expired) {
         Map<String, Entry> byName = new TreeMap<>();
         for (Entry entry : current.entries()) {
             Report report = reports.get(entry.id());
@@ -85,53 +70,75 @@ final class Planner {
             boolean hasReleased = entry.released() < lastSince && released.contains(entry.id());
             byName.put(entry.name(), hasReleased ? next.withReleased(current.epoch()) : next);
         }
-        joiners.forEach(byName::putIfAbsent); // a restarted member waits until the lease of its old process has ended
-        List<Entry> entries = List.copyOf(byName.values());
-        int targetVoters = current.targetVoters();
-        List<Process> voters = current.voters();
-        if (canHandOver(entries)
-                && (current.voters().stream().anyMatch(this::isLeaving)
-                        || entries.stream().noneMatch(entry -> overdue.contains(entry.id())))) {
-            if (!entries.isEmpty()) targetVoters = targetVotersFor(entries);
-            voters = voters(targetVoters, byName, overdue, reachable);
+        // A restarted member waits until the lease of its old process has ended.
+        List<Entry> admitted = new ArrayList<>(joiners.values());
+        admitted.removeIf(joiner -> byName.containsKey(joiner.name()));
+        for (int before = -1; before != admitted.size() && !current.hasArbiter(); ) {
+            before = admitted.size();
+            int members = byName.size() + before;
+            admitted.removeIf(joiner -> current.wouldStop(joiner.attributes().expected(), members));
         }
-        boolean same =
-                targetVoters == current.targetVoters() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
-        return same
-                ? new Configuration(
-                        epoch,
-                        current.firstEpoch(),
-                        current.votersEpoch(),
-                        targetVoters,
-                        current.voters(),
-                        current.lastLeaver(),
-                        entries,
-                        rivals(entries))
-                : new Configuration(
-                        epoch,
-                        current.firstEpoch(),
-                        epoch,
-                        targetVoters,
-                        voters,
-                        lastLeaver(),
-                        entries,
-                        rivals(entries));
+        for (Entry joiner : admitted) byName.put(joiner.name(), joiner);
+        return byName;
     }
 
-    /** A member that loses its entry against its will may be taking over, until the arbiter knows or the member is back. */
-    private List<Long> rivals(List<Entry> entries) {
-        boolean wasAnyone = current.rivals().equals(Configuration.ANYONE)
-                && (!isRecorded || Configuration.alwaysNeedArbiter(current.entries()));
-        if (wasAnyone || !Configuration.haveArbiter(entries) || Configuration.alwaysNeedArbiter(entries))
-            return Configuration.ANYONE;
-        Set<Long> rivals = new TreeSet<>(isRecorded ? List.of() : current.rivals());
-        for (Entry entry : current.entries()) {
-            Report report = reports.get(entry.id());
-            if (report == null || report.weight() != OwnershipStrategy.ABSENT || report.isCutOff())
-                rivals.add(entry.id());
-        }
-        for (Entry entry : entries) rivals.remove(entry.id());
-        return rivals.size() > Configuration.MAX_ENTRIES ? Configuration.ANYONE : List.copyOf(rivals);
+    private Configuration next(int targetVoters, List<Process> voters, List<Entry> entries, int inheritedMillis) {
+        boolean same = targetVoters == current.targetVoters() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
+        return new Configuration(
+                epoch,
+                current.firstEpoch(),
+                same ? current.votersEpoch() : epoch,
+                targetVoters,
+                same ? current.voters() : voters,
+                same ? current.lastLeaver() : lastLeaver(),
+                entries,
+                current.arbiter(),
+                inheritedMillis);
+    }
+
+    /**
+     * Returns the next configuration for Paxos.
+     *
+     * @param expired the processes to evict
+     * @param overdue those that may soon be evicted. A change of voters would delay that by a lease, so it waits
+     *     unless a voter is leaving
+     * @param reachable the voters that respond
+     * @param arbiterWorks whether to hand the ring over to an arbiter that all members have
+     */
+    Configuration plan(Process self, Set<Long> expired, Set<Long> overdue, Set<Long> reachable, boolean arbiterWorks) {
+        Map<String, Entry> byName = entries(expired);
+        List<Entry> entries = List.copyOf(byName.values());
+        boolean isSteady = entries.stream().noneMatch(entry -> overdue.contains(entry.id()));
+        Configuration next = next(current.targetVoters(), current.voters(), entries, 0);
+        if (!canHandOver(entries) || !isSteady && current.voters().stream().noneMatch(this::isLeaving)) return next;
+        int arbiter = next.entry(self.id()) instanceof Entry own ? own.attributes().arbiter() : Attributes.NO_ARBITER;
+        if (arbiterWorks && isSteady && arbiter >= Attributes.MIN_ARBITER
+                && entries.stream().allMatch(entry -> entry.attributes().arbiter() == arbiter))
+            return next.keptBy(arbiter, self);
+        int targetVoters = entries.isEmpty() ? current.targetVoters() : targetVotersFor(entries);
+        return next(targetVoters, voters(targetVoters, byName, overdue, reachable), entries, 0);
+    }
+
+    /**
+     * Returns the next configuration for the store. Its writer stays a voter, or its successors could not know when the
+     * present voters stop granting leases. So a writer that is leaving gets null while another voter can do the job.
+     *
+     * @param silent the voters to drop. No others are added meanwhile, since they may have failed together
+     */
+    @Nullable
+    Configuration planWithArbiter(Process self, Set<Long> expired, Set<Long> overdue, Set<Long> silent, int inheritedMillis) {
+        List<Entry> entries = List.copyOf(entries(expired).values());
+        List<Entry> incumbents = new ArrayList<>();
+        List<Entry> spares = new ArrayList<>();
+        for (Entry entry : entries)
+            if (current.voterIndex(entry.id()) >= 0) {
+                if (!silent.contains(entry.id())) incumbents.add(entry);
+            } else if (silent.isEmpty() && connected.contains(entry.id()) && !overdue.contains(entry.id())) spares.add(entry);
+        boolean isLeaving = !processes(incumbents).contains(self);
+        if (isLeaving && !incumbents.isEmpty()) return null;
+        List<Process> voters = new ArrayList<>(processes(VoterPlacement.choose(current.targetVoters() - (isLeaving ? 1 : 0), incumbents, spares)));
+        if (isLeaving && !entries.isEmpty()) voters.add(self);
+        return next(current.targetVoters(), isLeaving || voters.contains(self) ? voters : processes(incumbents), entries, inheritedMillis);
     }
 
     /** A majority of the voters has a group's records. Only members can pass them on, and those that leave have done so. */
@@ -191,8 +198,7 @@ final class Planner {
     /** Returns the first configuration after a cold start or a recovery. */
     static Configuration first(long epoch, List<Entry> entries) {
         List<Process> voters = processes(VoterPlacement.choose(targetVotersFor(entries), List.of(), entries));
-        return new Configuration(
-                epoch, epoch, epoch, targetVotersFor(entries), voters, "", entries, Configuration.ANYONE);
+        return new Configuration(epoch, epoch, epoch, targetVotersFor(entries), voters, "", entries, Attributes.NO_ARBITER, 0);
     }
 
     private static int targetVotersFor(List<Entry> entries) {
@@ -200,8 +206,7 @@ final class Planner {
                 .mapToInt(entry -> entry.attributes().expected())
                 .max()
                 .orElseThrow();
-        return Configuration.targetVotersFor(
-                Configuration.haveArbiter(entries) ? Math.min(expected, entries.size()) : expected);
+        return Configuration.targetVotersFor(expected);
     }
 
     private static List<Process> processes(List<Entry> entries) {

@@ -1,36 +1,30 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.core.Address;
 import dev.grapevine.core.CoverageProbe;
-import dev.grapevine.internal.Invariant;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MembershipEvent.Kind;
-import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.Status;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMembers.Live;
-import dev.grapevine.ring.RingMessage.Commit;
-import dev.grapevine.ring.RingMessage.Departed;
 import dev.grapevine.ring.RingMessage.Poll;
 import dev.grapevine.ring.RingMessage.PollReply;
+import dev.grapevine.ring.RingMessage.Proposal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a configuration where Paxos cannot: at a cold start, and after a majority of the voters has restarted and so
- * lost its memory. A poll first checks that the members are without a quorum and that those who do not reply cannot
- * have one. In a second poll the members give up their votes. When all leases that they may have granted have ended,
- * they form the new configuration. With an arbiter, a {@link Takeover} replaces the majority.
+ * Creates a configuration where no voters can: at a cold start, and after they have crashed or lost their memory. The model
+ * is {@code models/recovery.pml}.
+ *
+ * <p>A poll first checks that the members are without a quorum and that those who do not reply cannot have one. In a second
+ * poll the members give up their votes. When all leases that they may have granted have ended, they confirm that and form the
+ * new configuration. Where the arbiter's record {@linkplain StoreRegister#decides decides}, the first poll only finds the members.
  */
 final class QuorumRecovery {
     private static final long MS = 1_000_000;
@@ -44,329 +38,232 @@ final class QuorumRecovery {
     // Half the default lease: slower members could hardly keep one.
     private static final long POLL_TIMEOUT_NANOS = 2_000 * MS;
 
-    private enum Phase {
-        IDLE,
-        ASKING,
-        COLLECTING_VOTES,
-        WAITING,
-        CLAIMING
+    private sealed interface State {}
+
+    /** @param possibleSinceNanos since when the members would suffice */
+    private record Idle(long possibleSinceNanos) implements State {
+        static final Idle IMPOSSIBLE = new Idle(Long.MAX_VALUE);
     }
 
-    private final @Nullable Takeover takeover;
-    private final Map<String, Address> lastAddresses = new TreeMap<>(); // of processes that are not live
-    private final Set<Long> departed = new TreeSet<>(); // processes known to have stopped for good
+    private record Polling(Round round) implements State {}
+
+    private record CollectingVotes(Round round) implements State {}
+
+    private record Waiting(long epoch, long untilNanos) implements State {}
+
+    private record Round(Poll poll, Set<String> asked, Map<String, PollReply> replies, long timeoutNanos) {}
+
+    final Departures departures = new Departures();
+    private final @Nullable StoreRegister store;
     private Configuration current = Configuration.NONE;
-    private List<Process> processes = List.of(); // its voters and entries
-    private Phase phase = Phase.IDLE;
-    private long possibleSinceNanos = Long.MAX_VALUE;
+    private State state = Idle.IMPOSSIBLE;
     private long dueNanos;
-    private long timeoutNanos;
-    private Poll poll = new Poll(0, 0, 0);
-    private final Set<String> asked = new TreeSet<>();
-    private final Map<String, PollReply> replies = new TreeMap<>();
-    private String waitReason = "";
-    private String pollWaitReason = ""; // why the members of the last poll could not take over
-    private boolean usesArbiter;
-    private ArbiterRecord challenged = ArbiterRecord.NONE; // what the present poll is to replace
+    private @Nullable Obstacle obstacle;
 
-    /** @param takeover null without an arbiter */
-    QuorumRecovery(@Nullable Takeover takeover) {
-        this.takeover = takeover;
-        usesArbiter = takeover != null;
-    }
-
-    /** Returns whether this node and all members of the last configuration have an arbiter. */
-    boolean usesArbiter() {
-        return usesArbiter;
-    }
-
-    void challenge(RingContext context) {
-        if (takeover == null || !usesArbiter) return;
-        if (phase == Phase.CLAIMING) takeover.onRecord();
-        else takeover.challenge(context);
-    }
-
-    /** Called while this node needs no recovery. */
-    void onQuorum() {
-        reset();
-        pollWaitReason = "";
-        if (takeover != null) takeover.reset();
+    /** @param store null without an arbiter */
+    QuorumRecovery(@Nullable StoreRegister store) {
+        this.store = store;
     }
 
     void onConfiguration(Configuration next) {
         current = next;
-        pollWaitReason = "";
-        processes = Stream.concat(
-                        next.voters().stream(), next.entries().stream().map(Entry::process))
-                .toList();
-        if (!departed.isEmpty()) departed.retainAll(ids(process -> departed.contains(process.id())));
-        lastAddresses.keySet().removeIf(name -> !hasProcess(name));
-        usesArbiter = takeover != null && Configuration.haveArbiter(next.entries());
+        departures.onConfiguration(next);
         reset();
     }
 
-    /** Notes members that left or were forced to. One that was reaped or unlisted may only be partitioned. */
-    void onMemberChanged(MemberChanged change) {
-        if (change.kind() == Kind.LEFT && !change.evidence().source().isEmpty())
-            onDeparted(change.member().name());
-        Member member = change.member();
-        if (member.status() == Status.ALIVE) noteReplaced(member);
-        if (member.isLive()) lastAddresses.remove(member.name());
-        else if (hasProcess(member.name())) lastAddresses.put(member.name(), member.address());
+    /** Called while this node needs no recovery. */
+    void stop() {
+        reset();
+        dueNanos = Long.MAX_VALUE;
+        obstacle = null;
     }
 
-    private boolean hasProcess(String name) {
-        return current.indexOf(name) >= 0
-                || current.voters().stream().anyMatch(voter -> voter.name().equals(name));
+    private void reset() {
+        state = Idle.IMPOSSIBLE;
     }
 
-    /** The proof of death may come after the member list has dropped a member on a presumption. */
-    private void noteReplaced(Member successor) {
-        lastAddresses.forEach((name, address) -> {
-            if (address.equals(successor.address()) && !name.equals(successor.name())) onDeparted(name);
-        });
+    /** Returns why the ring cannot be recovered; null if it can. */
+    @Nullable
+    Obstacle obstacle() {
+        return obstacle;
     }
 
-    /** Notes that this member has stopped for good. Returns whether the configuration has it. */
-    boolean onDeparted(String name) {
-        List<Long> ids = ids(process -> process.name().equals(name));
-        departed.addAll(ids);
-        return !ids.isEmpty();
+    private boolean storeDecides() {
+        return store != null && store.decides();
     }
 
-    void onDeparted(Departed message) {
-        Set<Long> reported = new TreeSet<>(message.processes());
-        departed.addAll(ids(process -> reported.contains(process.id())));
-    }
-
-    /** Returns the members of the configuration that are not known to have stopped for good. */
-    List<String> remaining() {
-        return processes.stream()
-                .filter(process -> !departed.contains(process.id()))
-                .map(Process::name)
-                .distinct()
-                .toList();
-    }
-
-    private List<Long> ids(Predicate<Process> filter) {
-        return processes.stream().filter(filter).map(Process::id).toList();
-    }
-
-    /** Tells a random member which processes have left, since it may have joined later or missed it. */
-    private void gossipDeparted(RingMembers members, RingContext context) {
-        Live peer = departed.isEmpty() ? null : members.randomPeer(context);
-        if (peer != null) context.send(peer.name(), new Departed(List.copyOf(departed)));
-    }
-
-    /** Abandons the attempt in progress. */
-    void reset() {
-        phase = Phase.IDLE;
-        possibleSinceNanos = Long.MAX_VALUE;
-    }
-
-    /** Returns why the ring cannot be recovered; empty if it can. */
-    String waitReason() {
-        return waitReason.isEmpty() ? pollWaitReason : waitReason;
-    }
-
-    private String waitReason(Set<String> present, int expected, RingMembers members, long nowNanos) {
-        return takeover != null && usesArbiter
-                ? takeover.waitReason(nowNanos)
-                : majorityWaitReason(present, expected, members);
-    }
-
-    /** Applies the three conditions for a recovery by these members. */
-    private String majorityWaitReason(Set<String> present, int expected, RingMembers members) {
-        Set<String> missing = new TreeSet<>(members.failed());
-        for (Live member : members.live())
-            if (member.ring().expected() > 0 && !present.contains(member.name())) missing.add(member.name());
-        for (Process process : processes)
-            if (!present.contains(process.name()) && !departed.contains(process.id())) missing.add(process.name());
-        int voters = 0;
-        int presentVoters = 0;
-        for (Process voter : current.voters()) {
-            if (departed.contains(voter.id()) && !present.contains(voter.name())) continue;
-            voters++;
-            if (present.contains(voter.name())) presentVoters++;
-        }
-        String leaver = current.lastLeaver();
-        if (2 * presentVoters == voters
-                && present.contains(leaver)
-                && current.voters().stream().noneMatch(voter -> voter.name().equals(leaver))) presentVoters++;
+    /** Applies the conditions for a recovery by these members. */
+    private @Nullable Obstacle obstacle(
+            Set<String> present, int expected, boolean haveArbiters, RingMembers members, RingContext context) {
+        if (storeDecides()) return null;
+        Set<String> missing = new TreeSet<>(departures.remaining());
         missing.removeAll(present);
-        if (present.size() < Configuration.majority(expected))
-            return tooFew(Configuration.majority(expected), present.size(), missing);
-        if (missing.size() >= Configuration.majority(Configuration.targetVotersFor(expected))
-                || voters > 0 && presentVoters < Configuration.majority(voters))
-            return "no quorum: these unreachable members may have one: " + RingMembers.list(missing)
-                    + "; if they are gone for good and the ring runs nowhere else, remove them with grapevine force-leave";
-        return "";
+        // Any one of them can go on with its own arbiter.
+        if (current.hasArbiter() && !missing.isEmpty()) return new Obstacle.MayRunAt(missing);
+        for (String member : participants(members)) if (!present.contains(member)) missing.add(member);
+        // With arbiters, a majority is needed only against a ring that runs without one.
+        boolean isFirstStart = haveArbiters && missing.isEmpty() && (current.hasArbiter() || current.voters().isEmpty());
+        if (isFirstStart && (expected == 1 || !context.node().hasSilentSeeds())) return null;
+        for (String member : members.failed()) if (!present.contains(member)) missing.add(member);
+        boolean isTooFew = present.size() < Configuration.majority(expected);
+        if (isTooFew)
+            return isFirstStart
+                    ? Obstacle.Plain.FIRST_START
+                    : new Obstacle.TooFew(Configuration.majority(expected), present.size(), missing);
+        return missing.size() < Configuration.majority(Configuration.targetVotersFor(expected)) && haveLastVoters(present)
+                ? null
+                : new Obstacle.MayRunAt(missing);
     }
 
-    static String tooFew(int needed, int reachable, Collection<String> missing) {
-        return "no quorum: " + needed + " members are needed and " + reachable + " can be reached"
-                + (missing.isEmpty() ? "" : "; missing: " + RingMembers.list(missing));
+    /** Returns whether these include a majority of the last voters by name. The last one that left breaks a tie. */
+    private boolean haveLastVoters(Set<String> present) {
+        List<String> voters = current.voters().stream()
+                .filter(voter -> present.contains(voter.name()) || !departures.contains(voter))
+                .map(Process::name)
+                .toList();
+        long votes = voters.stream().filter(present::contains).count();
+        String leaver = current.lastLeaver();
+        if (2 * votes == voters.size() && present.contains(leaver) && !voters.contains(leaver)) votes++;
+        return voters.isEmpty() || votes >= Configuration.majority(voters.size());
     }
 
-    /** Called while this node takes part but reaches no quorum. */
-    void advance(int expected, RingMembers members, RingContext context) {
-        long now = context.nowNanos();
-        if (now < dueNanos) return;
-        dueNanos = now + MemberLease.RETRY_NANOS;
-        gossipDeparted(members, context);
-        switch (phase) {
-            case IDLE -> startIfDue(expected, members, context);
-            case ASKING, COLLECTING_VOTES -> {
-                if (replies.size() == asked.size() || now >= timeoutNanos) endPoll(members, context);
-                else sendPoll(context);
-            }
-            case WAITING, CLAIMING -> {
-                if (now < timeoutNanos) pollLatecomers(members, context);
-                else if (takeover == null || !usesArbiter || phase == Phase.CLAIMING && takeover.hasWon())
-                    commit(members, context);
-                else claim(takeover, context);
-            }
-        }
-    }
-
-    /** A ring that starts with a bare majority of its voters would stop at the first crash. Like any that join, they need not wait. */
-    private void pollLatecomers(RingMembers members, RingContext context) {
-        dueNanos = Math.min(dueNanos, timeoutNanos);
-        if (usesArbiter) return;
-        asked.clear();
-        asked.addAll(present(members));
-        sendPoll(context);
-    }
-
-    private static Set<String> present(RingMembers members) {
+    private static Set<String> participants(RingMembers members) {
         Set<String> names = LinkedHashSet.newLinkedHashSet(members.live().size());
         for (Live member : members.live()) if (member.ring().expected() > 0) names.add(member.name());
         return names;
     }
 
-    private void claim(Takeover arbiter, RingContext context) {
-        if (phase == Phase.WAITING && arbiter.record().equals(challenged)) {
-            phase = Phase.CLAIMING;
-            Invariant.check(
-                    poll.nextEpoch() > challenged.epoch(), "a takeover starts above the epoch in the arbiter's record");
-            Invariant.check(challenged.isChallenged(), "a takeover replaces only a record that was challenged");
-            arbiter.claim(poll.nextEpoch(), context);
-        } else if (phase == Phase.WAITING || !arbiter.isCalling()) reset();
+    /** Called while this node takes part but reaches no quorum. */
+    void advance(int expected, RingMembers members, RingContext context) {
+        long now = context.nowNanos();
+        if (now < dueNanos && dueNanos != Long.MAX_VALUE) return;
+        dueNanos = now + MemberLease.RETRY_NANOS;
+        departures.gossip(members, context);
+        switch (state) {
+            case Idle idle -> startIfDue(idle, Math.max(expected, members.expected()), members, context);
+            case Polling(Round round) -> {
+                if (hasEnded(round, context)) endPoll(round, members, context);
+            }
+            case CollectingVotes(Round round) -> {
+                if (hasEnded(round, context)) endVote(round, members, context);
+            }
+            case Waiting(long epoch, long untilNanos) -> {
+                if (now < untilNanos) dueNanos = Math.min(dueNanos, untilNanos);
+                else state = new CollectingVotes(start(epoch, participants(members), context));
+            }
+        }
     }
 
-    private void startIfDue(int expected, RingMembers members, RingContext context) {
+    private void startIfDue(Idle idle, int expected, RingMembers members, RingContext context) {
+        long now = context.nowNanos();
         // This takes O(N) time, so a member whose turn is far off does it less often.
-        dueNanos = Math.max(dueNanos, context.nowNanos() + members.indexOf(context.selfName()) * 2 * MS);
-        Set<String> present = present(members);
-        waitReason = RingProtocol.membershipWaitReason(context.node());
-        if (waitReason.isEmpty())
-            waitReason = waitReason(present, Math.max(expected, members.expected()), members, context.nowNanos());
-        if (waitReason.isEmpty() && awaitsSeeds(context))
-            waitReason = "waiting for seeds that may have started the ring already";
-        possibleSinceNanos = waitReason.isEmpty() ? Math.min(possibleSinceNanos, context.nowNanos()) : Long.MAX_VALUE;
-        if (!waitReason.isEmpty()) return;
-        long ahead = present.stream()
-                .takeWhile(name -> !name.equals(context.selfName()))
-                .count();
+        dueNanos = Math.max(dueNanos, now + members.indexOf(context.selfName()) * 2 * MS);
+        Set<String> present = participants(members);
+        obstacle = Obstacle.ofMembership(context.node());
+        if (obstacle == null) obstacle = obstacle(present, expected, store != null, members, context);
+        if (obstacle == null && awaitsSeeds(context)) obstacle = Obstacle.Plain.SEEDS;
+        long sinceNanos = obstacle == null ? Math.min(idle.possibleSinceNanos, now) : Long.MAX_VALUE;
+        state = new Idle(sinceNanos);
+        if (store != null && (obstacle == null || !store.works()) && store.obstacle(now) instanceof Obstacle waiting)
+            obstacle = waiting;
+        if (obstacle != null) return;
+        long ahead = present.stream().takeWhile(name -> !name.equals(context.selfName())).count();
         // The few who take over may still list all the others as live.
-        double turn = usesArbiter ? 1 + 2 * StrictMath.log1p((double) ahead) : ahead + 1.0;
-        if (context.nowNanos() - possibleSinceNanos < turn * STAGGER_NANOS) return;
-        asked.clear();
-        asked.addAll(present);
-        startPoll(Phase.ASKING, 0, context);
+        double turn = storeDecides() ? 2 * StrictMath.log1p((double) ahead) : ahead;
+        long firstNanos = Math.max(sinceNanos + STAGGER_NANOS, store == null ? 0 : store.expiryNanos());
+        if (now - firstNanos >= turn * STAGGER_NANOS) state = new Polling(start(0, present, context));
     }
 
     /** Returns whether this node knows no configuration, and may have joined only a part of the cluster. */
     boolean awaitsSeeds(RingContext context) {
-        return current.epoch() == 0 && context.node().isAwaitingSeeds();
+        return current.epoch() == 0 && context.node().isAwaitingSeeds() && !storeDecides();
     }
 
-    private void startPoll(Phase next, long nextEpoch, RingContext context) {
-        phase = next;
-        poll = new Poll(context.random().nextLong(), current.epoch(), nextEpoch);
-        timeoutNanos = context.nowNanos() + POLL_TIMEOUT_NANOS;
-        replies.clear();
-        sendPoll(context);
+    private Round start(long nextEpoch, Set<String> asked, RingContext context) {
+        int arbiter = store == null ? Attributes.NO_ARBITER : store.id();
+        Poll poll = new Poll(context.random().nextLong(), current.epoch(), nextEpoch, arbiter);
+        for (String member : asked) context.send(member, poll);
+        return new Round(poll, asked, new TreeMap<>(), context.nowNanos() + POLL_TIMEOUT_NANOS);
     }
 
-    private void sendPoll(RingContext context) {
-        for (String member : asked) if (!replies.containsKey(member)) context.send(member, poll);
+    /** Asks again if the round has not ended. */
+    private static boolean hasEnded(Round round, RingContext context) {
+        if (round.replies.size() == round.asked.size() || context.nowNanos() >= round.timeoutNanos) return true;
+        for (String member : round.asked) if (!round.replies.containsKey(member)) context.send(member, round.poll);
+        return false;
     }
 
     void onReply(PollReply reply, RingContext context) {
-        boolean isLatecomer = phase == Phase.WAITING && !usesArbiter && reply.waitMillis() != PollReply.BUSY;
-        boolean isPolling = phase == Phase.ASKING || phase == Phase.COLLECTING_VOTES || isLatecomer;
-        if (!isPolling
-                || reply.pollId() != poll.id()
-                || !asked.contains(reply.process().name())) return;
-        replies.put(reply.process().name(), reply);
-        if (reply.waitMillis() == PollReply.BUSY) CoverageProbe.RECOVERY_REFUSED.hit();
-        if (isLatecomer) CoverageProbe.RECOVERY_JOINED_LATE.hit();
-        if (reply.waitMillis() == PollReply.BUSY || reply.epoch() > current.epoch()) reset();
-        else if (replies.size() == asked.size()) dueNanos = context.nowNanos();
+        Round round = state instanceof Polling polling
+                ? polling.round
+                : state instanceof CollectingVotes collecting ? collecting.round : null;
+        if (round == null || reply.pollId() != round.poll.id() || !round.asked.contains(reply.process().name())) return;
+        round.replies.put(reply.process().name(), reply);
+        boolean isRefused = reply.waitMillis() == PollReply.BUSY && !(storeDecides() && state instanceof Polling);
+        if (isRefused) CoverageProbe.RECOVERY_REFUSED.hit();
+        if (isRefused || reply.epoch() > current.epoch()) reset();
+        else if (round.replies.size() == round.asked.size()) dueNanos = context.nowNanos();
     }
 
-    private void endPoll(RingMembers members, RingContext context) {
-        assert asked.containsAll(replies.keySet()) : "only members that were asked count in a recovery";
+    private boolean suffice(Collection<PollReply> replies, RingMembers members, RingContext context) {
+        Set<String> names = new TreeSet<>();
         int expected = 1;
         int votersWithMemory = 0;
-        long highestToken = 0;
-        long waitMillis = 0;
-        for (PollReply reply : replies.values()) {
+        for (PollReply reply : replies) {
+            names.add(reply.process().name());
             expected = Math.max(expected, reply.attributes().expected());
-            highestToken = Math.max(highestToken, reply.highestToken());
-            waitMillis = Math.max(waitMillis, reply.waitMillis());
             if (current.voterIndex(reply.process().id()) >= 0) votersWithMemory++;
         }
-        if (takeover != null && usesArbiter) {
-            pollWaitReason = takeover.waitReason(replies, context);
-            if (phase == Phase.ASKING) challenged = takeover.record();
-            highestToken = Math.max(highestToken, challenged.epoch());
-        }
-        if (votersWithMemory >= current.paxosQuorum()
-                || !pollWaitReason.isEmpty()
-                || !waitReason(replies.keySet(), expected, members, context.nowNanos())
-                        .isEmpty()) reset();
-        else if (phase == Phase.ASKING) {
-            // The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts.
-            long epoch = Math.max(highestToken + EPOCH_MARGIN, context.node().epochMillis() * EPOCHS_PER_MILLI);
-            Invariant.check(epoch > highestToken, "a recovery starts above every token that its members know");
-            asked.retainAll(replies.keySet());
-            startPoll(Phase.COLLECTING_VOTES, epoch + context.random().nextLong(EPOCHS_PER_MILLI), context);
+        return names.contains(context.selfName())
+                && (current.hasArbiter() || votersWithMemory < current.paxosQuorum())
+                && obstacle(names, expected, haveArbiters(replies), members, context) == null;
+    }
+
+    private static boolean haveArbiters(Collection<PollReply> replies) {
+        return replies.stream().allMatch(reply -> reply.attributes().arbiter() != Attributes.NO_ARBITER);
+    }
+
+    private void endPoll(Round round, RingMembers members, RingContext context) {
+        reset();
+        if (!suffice(round.replies.values(), members, context)) return;
+        long highestToken = store == null ? 0 : store.client.record().epoch();
+        for (PollReply reply : round.replies.values()) highestToken = Math.max(highestToken, reply.highestToken());
+        // The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts.
+        long epoch = Math.max(highestToken + EPOCH_MARGIN, context.node().epochMillis() * EPOCHS_PER_MILLI)
+                + context.random().nextLong(EPOCHS_PER_MILLI);
+        if (storeDecides()) commit(epoch, round.replies, context);
+        else state = new CollectingVotes(start(epoch, round.replies.keySet(), context));
+    }
+
+    /** Members that came late are in the first configuration too, or it might stop at the first crash. */
+    private void endVote(Round round, RingMembers members, RingContext context) {
+        reset();
+        Collection<PollReply> replies = round.replies.values();
+        if (storeDecides() || !suffice(replies, members, context)) return;
+        List<PollReply> ready = replies.stream().filter(reply -> reply.waitMillis() == 0).toList();
+        if (suffice(ready, members, context)) {
+            if (ready.size() < replies.size()) CoverageProbe.RECOVERY_JOINED_LATE.hit();
+            commit(round.poll.nextEpoch(), round.replies, context);
         } else {
-            Invariant.check(
-                    phase == Phase.COLLECTING_VOTES,
-                    "the wait for old leases starts after the members have given up their votes");
-            Invariant.check(
-                    usesArbiter || replies.size() >= Configuration.majority(expected),
-                    "without an arbiter, a recovery takes a majority of the expected members");
-            phase = Phase.WAITING;
-            timeoutNanos = context.nowNanos() + waitMillis * MS;
-            dueNanos = Math.min(dueNanos, timeoutNanos);
+            int waitMillis = replies.stream().mapToInt(PollReply::waitMillis).max().orElseThrow();
+            state = new Waiting(round.poll.nextEpoch(), context.nowNanos() + waitMillis * MS);
+            dueNanos = Math.min(dueNanos, context.nowNanos() + waitMillis * MS);
         }
     }
 
-    private void commit(RingMembers members, RingContext context) {
-        Invariant.check(
-                context.nowNanos() >= timeoutNanos, "a recovery waits until the leases of its members have ended");
-        Invariant.check(poll.nextEpoch() > 0, "a recovery has collected votes for its epoch");
-        Invariant.check(
-                !usesArbiter || takeover != null && takeover.hasWon(),
-                "with an arbiter, only the winner of its record recovers a ring");
-        // Keys and votes are wasted on a member that has gone meanwhile.
-        replies.keySet().removeIf(name -> members.live(name) == null);
-        long epoch = poll.nextEpoch();
+    private void commit(long epoch, Map<String, PollReply> replies, RingContext context) {
         List<Entry> entries = new ArrayList<>();
         for (PollReply reply : replies.values())
             entries.add(new Entry(reply.process(), reply.weight(), reply.attributes(), epoch, epoch));
-        reset();
-        if (entries.isEmpty()) return;
-        if (!usesArbiter && current.epoch() > 0) CoverageProbe.RING_RECOVERED.hit();
-        if (usesArbiter && current.epoch() > 0) CoverageProbe.RING_TAKEN_OVER.hit();
-        Configuration first = Planner.first(epoch, entries);
-        assert first.isValid() : "a configuration is sorted and has no more voters than its target";
-        for (Process voter : first.voters()) context.send(voter.name(), new Commit(first));
-        for (String top : first.nonVoters(context.limits()).top()) context.send(top, new Commit(first));
+        if (store == null || !storeDecides() && !haveArbiters(replies.values())) {
+            if (current.epoch() > 0) CoverageProbe.RING_RECOVERED.hit();
+            new Proposal(ConfigurationDelta.of(Planner.first(epoch, entries)), List.of()).announce(current, context);
+        } else if (context.nowNanos() >= store.expiryNanos()) {
+            if (storeDecides()) CoverageProbe.RING_TAKEN_OVER.hit();
+            Process self = Objects.requireNonNull(replies.get(context.selfName())).process();
+            entries.removeIf(entry -> entry.attributes().arbiter() != store.id() && entry.id() != self.id());
+            store.takeOver(Planner.first(epoch, entries).keptBy(store.id(), self), context.nowNanos());
+        }
     }
 
     long nextDeadlineNanos() {

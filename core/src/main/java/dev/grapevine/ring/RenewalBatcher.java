@@ -73,13 +73,7 @@ final class RenewalBatcher {
         own.set(self.position());
         onRequest(
                 context.node().self().address(),
-                new BatchRenew(
-                        configuration.epoch(),
-                        fingerprint,
-                        round,
-                        own,
-                        isReleased ? own : new BitSet(),
-                        lease.nonces()),
+                new BatchRenew(configuration.epoch(), fingerprint, round, own, isReleased ? own : new BitSet()),
                 context);
     }
 
@@ -95,12 +89,8 @@ final class RenewalBatcher {
     /** Returns the batch that this response completes; null if there is none. */
     @Nullable
     Batch onResponse(BatchRenewal response) {
-        lease.onNonces(response.nonces());
         Batch batch = batches.get(response.round());
-        // A voter whose term lease is running out must not shorten what a majority without it would grant.
-        if (batch == null
-                || response.grantedBy() == 0
-                || response.maxMillis() < lease.time().millis() * 3 / 4) return null;
+        if (batch == null || response.grantedBy() == 0) return null;
         batch.grantedBy |= response.grantedBy();
         batch.maxMillis = Math.min(batch.maxMillis, response.maxMillis());
         return Integer.bitCount(batch.grantedBy) < configuration.leaseQuorum()
@@ -124,16 +114,12 @@ final class RenewalBatcher {
     private void flush(RingContext context) {
         Invariant.check(!waiting.isEmpty(), "a batch of renewals has a request");
         BitSet released = new BitSet();
-        List<Integer> echoes = waiting.getFirst().body.echoes();
-        for (Request request : waiting) {
-            released.or(request.body.released());
-            echoes = older(echoes, request.body.echoes());
-        }
+        for (Request request : waiting) released.or(request.body.released());
         // After a pause the requests may be those of members that have crashed since, and would delay their failover.
         long expiryNanos = next.nextDeadlineNanos() + lease.time().renewNanos();
         Batch batch = new Batch(
                 List.copyOf(waiting),
-                new BatchRenew(configuration.epoch(), fingerprint, nextRound++, next.reported(), released, echoes),
+                new BatchRenew(configuration.epoch(), fingerprint, nextRound++, next.reported(), released),
                 expiryNanos);
         batches.put(batch.merged.round(), batch);
         waiting.clear();
@@ -144,16 +130,6 @@ final class RenewalBatcher {
         // Six levels hold the largest ring.
         long levelNanos = Math.max(lease.time().renewNanos() / 6, lease.roundTripNanos() + LINGER_NANOS);
         batch.retryNanos = context.nowNanos() + lease.roundTripNanos() + self.depth() * levelNanos;
-    }
-
-    private static List<Integer> older(List<Integer> first, List<Integer> second) {
-        List<Integer> older = new ArrayList<>();
-        for (int index = 0; index < Math.min(first.size(), second.size()); index++) {
-            int a = first.get(index);
-            int b = second.get(index);
-            older.add(a == 0 || b != 0 && a - b < 0 ? a : b);
-        }
-        return older;
     }
 
     long nextDeadlineNanos() {

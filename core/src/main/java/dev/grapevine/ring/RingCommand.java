@@ -23,14 +23,14 @@ public sealed interface RingCommand extends Command {
     /**
      * Ends a {@link RingEvent.CallArbiter}.
      *
-     * @param value what the record was at some time during the call, after any write; null for none
-     * @param error why that is unknown; otherwise empty
+     * @param value what was read or written; null if there is no record, or the write was refused
+     * @param error why the outcome is unknown; otherwise null
      */
-    record ArbiterResult(String ring, long id, @Nullable String value, String error) implements RingCommand {}
+    record ArbiterResult(String ring, long id, @Nullable String value, @Nullable String error) implements RingCommand {}
 
     /** Gives up the keys of one ring for good, but not the lease, so that their state can follow them. */
     record Drain(String ring) implements RingCommand {}
 
-    /** Asks the voters for a successor of this epoch, even if nothing else changes. It is sent once, and may be lost. */
+    /** Asks the voters for a successor of this epoch, even if nothing else changes. */
     record EndEpoch(String ring, long epoch) implements RingCommand {}
 }

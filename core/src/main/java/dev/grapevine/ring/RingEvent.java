@@ -15,6 +15,7 @@ public sealed interface RingEvent extends Event {
      * @param stable whether no hand-off is in progress, as far as this node knows
      * @param unavailableReason why this node cannot own keys now; empty if it can
      * @param warning a problem with the ring's settings; empty if there is none
+     * @param needsOperator false if the ring works as it should despite the warning
      * @param arbiterError why the last call of the arbiter failed; empty if it did not
      */
     record Changed(
@@ -25,17 +26,9 @@ public sealed interface RingEvent extends Event {
             boolean stable,
             String unavailableReason,
             String warning,
+            boolean needsOperator,
             String arbiterError)
-            implements RingEvent {
-        static final String NOT_EXCLUSIVE = "is not exclusive";
-        static final String DAMPED =
-                "gives this node no keys for now, because it is often unresponsive: look for pauses and packet loss";
-
-        /** Returns whether the warning needs an operator. With the other two, the ring works as it should. */
-        public boolean isMisconfigured() {
-            return !warning.isEmpty() && !warning.equals(DAMPED) && !warning.startsWith(NOT_EXCLUSIVE);
-        }
-    }
+            implements RingEvent {}
 
     /** This node's ownership now lasts until the deadline. */
     record Renewed(String ring, Deadline until) implements RingEvent {}
@@ -55,7 +48,10 @@ public sealed interface RingEvent extends Event {
             String ring,
             long id,
             @Nullable String expected,
-            @Nullable String next) implements RingEvent {}
+            @Nullable String next) implements RingEvent {
+        /** After this long, a call counts as failed. A choice: above a slow commit, and well below a grace period. */
+        public static final long TIMEOUT_NANOS = 10_000_000_000L;
+    }
 
     /** The view of a group has changed. Its session holds only while the latest {@link Renewed} lasts. */
     record GroupChanged(String ring, GroupView view) implements RingEvent {}

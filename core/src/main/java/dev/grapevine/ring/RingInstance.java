@@ -19,6 +19,9 @@ final class RingInstance {
     /** Reading takes O(N) time, so a burst of changes is read at once. A choice between CPU time and delay. */
     private static final long READ_NANOS_PER_MEMBER = 250_000;
 
+    /** @param needsOperator false if the ring works as it should all the same */
+    private record Warning(String text, boolean needsOperator) {}
+
     final Holdings holdings = new Holdings();
     final OwnershipStrategy ownership;
 
@@ -26,7 +29,8 @@ final class RingInstance {
     private final FlapDamping damping = new FlapDamping();
     private final RingSettings settings;
     private RingMembers members = RingMembers.NONE;
-    private String warning = "";
+    private @Nullable Warning warning; // about the members
+    private boolean needsSize = true;
     private MemberSnapshot listed = MemberSnapshot.EMPTY; // what members was read from
     private boolean membersChanged = true;
     private long readNanos;
@@ -106,6 +110,7 @@ final class RingInstance {
             goal = new Goal(takesPart ? weight : OwnershipStrategy.ABSENT, settings.expected());
             onAnnouncement();
         }
+        membersChanged |= needsSize != ownership.needsSize();
         if (context.nowNanos() >= nextReadNanos()) read(context);
         ownership.advance(goal, members, context);
         if (isGroup())
@@ -133,12 +138,19 @@ final class RingInstance {
                 changedNames(before, listed),
                 context.node()::member,
                 context.node().interner());
-        warning = isSuppressed ? RingEvent.Changed.DAMPED : members.warning(settings.expected());
-        if (warning.isEmpty()
-                && !isDraining
-                && goal.weight() <= 0
-                && members.live().stream().allMatch(member -> member.ring().weight() == 0))
-            warning = "has no owners: no live member has its tag and a weight above 0";
+        needsSize = ownership.needsSize();
+        warning = warningAboutMembers();
+    }
+
+    private @Nullable Warning warningAboutMembers() {
+        if (isSuppressed)
+            return new Warning("gives this node no keys for now, because it is often unresponsive: look for pauses and packet loss", false);
+        if (members.misconfiguration(settings.expected(), needsSize) instanceof String text) return new Warning(text, true);
+        if (settings.expected() == 0 && !members.failed().isEmpty())
+            return new Warning("is not exclusive, so keys have a second owner if one of these failed members is only partitioned: "
+                    + RingMembers.list(members.failed()), false);
+        boolean hasOwners = isDraining || goal.weight() > 0 || members.live().stream().anyMatch(member -> member.ring().weight() > 0);
+        return hasOwners ? null : new Warning("has no owners: no live member has its tag and a weight above 0", true);
     }
 
     /** Events do not cover every change. */
@@ -157,9 +169,10 @@ final class RingInstance {
                 holdings.owned(),
                 holdings.revocation(),
                 ownership.isStable(),
-                hasLeft() ? "this node has left" : ownership.unavailableReason(),
-                warning.isEmpty() ? ownership.warning() : warning,
-                ownership.arbiterError());
+                hasLeft() ? "this node has left" : ownership.obstacle() instanceof Obstacle obstacle ? obstacle.text() : "",
+                warning != null ? warning.text : Objects.toString(ownership.warning(), ""),
+                warning == null || warning.needsOperator,
+                Objects.toString(ownership.arbiterFailure(), ""));
         Invariant.check(
                 published == null || state.revocation() >= published.revocation(),
                 "revocations are published in order");

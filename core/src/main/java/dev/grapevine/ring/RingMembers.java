@@ -199,11 +199,16 @@ public final class RingMembers {
         return of(ringId, revived).owners(OwnerTable.EMPTY);
     }
 
-    /** Returns what is wrong with the settings, seen from a node that expects this size; empty if nothing is. */
-    String warning(int ownExpected) {
+    /**
+     * Returns what is wrong with the settings, seen from a node that expects this size; null if nothing is.
+     *
+     * @param needsSize false if any size above 0 will do
+     */
+    @Nullable
+    String misconfiguration(int ownExpected, boolean needsSize) {
         boolean allAgree = expected == ownExpected && lowestExpected == ownExpected && hasValidWeights;
         for (Live entry : allAgree ? List.<Live>of() : live) {
-            if (entry.ring.expected() != ownExpected)
+            if (entry.ring.expected() != ownExpected && (needsSize || entry.ring.expected() == 0))
                 return "is " + describe(ownExpected) + " here, but " + describe(entry.ring.expected()) + " at "
                         + entry.name()
                         + ": set the same number of expected members everywhere, or keys can get two owners in a partition";
@@ -211,9 +216,7 @@ public final class RingMembers {
             if (error.isPresent())
                 return "gives " + entry.name() + " the weight " + entry.ring.weight() + ": " + error.get();
         }
-        if (ownExpected > 0 || failed.isEmpty()) return "";
-        return RingEvent.Changed.NOT_EXCLUSIVE
-                + ", so keys have a second owner if one of these failed members is only partitioned: " + list(failed);
+        return null;
     }
 
     private static String describe(int expected) {

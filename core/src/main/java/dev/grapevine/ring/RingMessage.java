@@ -1,7 +1,9 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
+import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
@@ -10,6 +12,8 @@ import dev.grapevine.wire.NamesSender;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** A message of one ring: its 48-bit id, a type tag, and the fields of the body in the order of their declaration. */
@@ -17,24 +21,22 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     private static final List<Body> PROTOTYPES = List.of(
             new Claim("-", 0, 0, 0),
             new Grant("-", 0, 0, false, Slots.NONE),
-            new Renew(0, 0, 0, Report.PROTOTYPE, 0),
-            new Renewal(0, 0, 0, false, 0, 0),
+            new Renew(0, 0, 0, Report.PROTOTYPE),
+            new Renewal(0, 0, 0, false, 0),
             new Prepare(0, 0),
             new Promise(0, 0, 0, 0, Proposal.NONE, List.of(), List.of()),
             new Accept(0, 0, Proposal.NONE),
             new Accepted(0, 0, 0),
-            new Rejected(0, 0),
             new Commit(List.of()),
             new Fetch(0),
-            new Poll(0, 0, 0),
-            new PollReply(0, Process.PROTOTYPE, 0, Attributes.PROTOTYPE, 0, 0, 0, false),
+            new Poll(0, 0, 0, 0),
+            new PollReply(0, Process.PROTOTYPE, 0, Attributes.PROTOTYPE, 0, 0, 0),
             new Departed(List.of()),
             new Releasing(0, 0, Slots.NONE),
             new Ready("-", 0, false),
             new Agreed(0, false),
-            new EndEpoch(0),
-            new BatchRenew(0, 0, 0, new BitSet(), new BitSet(), List.of()),
-            new BatchRenewal(0, 0, 0, 0, List.of(), 0));
+            new BatchRenew(0, 0, 0, new BitSet(), new BitSet()),
+            new BatchRenewal(0, 0, 0, 0, 0));
 
     /** The fields of a message. */
     public sealed interface Body extends Encodable {
@@ -65,7 +67,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
         return f.varint(value, 0, f.isReading() ? Configuration.MAX_EPOCH : Long.MAX_VALUE);
     }
 
-    static List<Long> ids(List<Long> ids, Fields f) {
+    private static List<Long> ids(List<Long> ids, Fields f) {
         return f.list(ids, Configuration.MAX_ENTRIES, Long.BYTES, 0L, (id, fields) -> fields.i64(id));
     }
 
@@ -101,12 +103,13 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param weight {@link OwnershipStrategy#ABSENT} for no entry
      * @param isReleased whether it has released all slots that this epoch gives to others
      * @param isLeaving whether it also gives up its vote
-     * @param isCutOff whether it gives up its entry only because it gets no lease
+     * @param isCutOff whether it misses voters that a lease takes, and so would be a poor voter itself
+     * @param endsEpoch see {@link RingCommand.EndEpoch}
      */
     record Report(
-            String joinAs, int weight, Attributes attributes, boolean isReleased, boolean isLeaving, boolean isCutOff)
+            String joinAs, int weight, Attributes attributes, boolean isReleased, boolean isLeaving, boolean isCutOff, boolean endsEpoch)
             implements Encodable {
-        static final Report PROTOTYPE = new Report("", 0, Attributes.PROTOTYPE, false, false, false);
+        static final Report PROTOTYPE = new Report("", 0, Attributes.PROTOTYPE, false, false, false, false);
 
         @Override
         public Report visitFields(Fields f) {
@@ -116,34 +119,31 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     attributes.visitFields(f),
                     f.flag(isReleased),
                     f.flag(isLeaving),
-                    f.flag(isCutOff));
+                    f.flag(isCutOff),
+                    f.flag(endsEpoch));
         }
     }
 
-    /**
-     * Asks a voter for a lease. It also serves as a heartbeat, and to compare epochs.
-     *
-     * @param echo that voter's last {@link Renewal#nonce}; 0 if the sender has no quorum
-     */
-    record Renew(long epoch, long process, int round, Report report, int echo) implements Body {
+    /** Asks a voter for a lease. It also serves as a heartbeat, and to compare epochs. */
+    record Renew(long epoch, long process, int round, Report report) implements Body {
         @Override
         public Renew visitFields(Fields f) {
             return new Renew(
                     counter(epoch, f),
                     f.i64(process),
                     f.i32(round),
-                    report.visitFields(f),
-                    f.hasMore(echo != 0) ? f.i32(echo) : 0);
+                    report.visitFields(f));
         }
     }
 
     /**
      * The response to {@link Renew}, with the responder's epoch and process.
      *
-     * @param maxMillis what remains of its {@link TermLease}
-     * @param nonce to echo, which proves that a later renewal is recent; 0 without an arbiter
+     * @param maxMillis the lease must last no longer: what remains of the leader's grace period, or {@link #UNLIMITED}
      */
-    record Renewal(long epoch, long process, int round, boolean isGranted, int maxMillis, int nonce) implements Body {
+    record Renewal(long epoch, long process, int round, boolean isGranted, int maxMillis) implements Body {
+        static final int UNLIMITED = LeaseTime.MAX_MILLIS;
+
         @Override
         public Renewal visitFields(Fields f) {
             return new Renewal(
@@ -151,8 +151,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     f.i64(process),
                     f.i32(round),
                     f.flag(isGranted),
-                    f.varint(maxMillis, 0, Integer.MAX_VALUE),
-                    f.hasMore(nonce != 0) ? f.i32(nonce) : 0);
+                    f.varint(maxMillis, 0, Integer.MAX_VALUE));
         }
     }
 
@@ -161,9 +160,8 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param fingerprint of the configuration, without which positions mean nothing
      * @param members their positions among the {@link Configuration#nonVoters}
      * @param released those that report {@link Report#isReleased}
-     * @param echoes by voter, the oldest of their {@link Renew#echo}s; empty without an arbiter
      */
-    record BatchRenew(long epoch, long fingerprint, int round, BitSet members, BitSet released, List<Integer> echoes)
+    record BatchRenew(long epoch, long fingerprint, int round, BitSet members, BitSet released)
             implements Body {
         @Override
         public BatchRenew visitFields(Fields f) {
@@ -172,8 +170,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     f.i64(fingerprint),
                     f.i32(round),
                     f.runs(members, Configuration.MAX_ENTRIES),
-                    f.runs(released, Configuration.MAX_ENTRIES),
-                    byVoter(echoes, f));
+                    f.runs(released, Configuration.MAX_ENTRIES));
         }
     }
 
@@ -182,10 +179,9 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      *
      * @param grantedBy a bit for each voter that has granted all of the leases
      * @param maxMillis the least {@link Renewal#maxMillis} of those voters
-     * @param nonces by voter, the last {@link Renewal#nonce} that the sender knows; empty without an arbiter
      * @param nextMillis the time until the parent renews again; 0 from a voter
      */
-    record BatchRenewal(long epoch, int round, int grantedBy, int maxMillis, List<Integer> nonces, int nextMillis)
+    record BatchRenewal(long epoch, int round, int grantedBy, int maxMillis, int nextMillis)
             implements Body {
         @Override
         public BatchRenewal visitFields(Fields f) {
@@ -194,13 +190,8 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     f.i32(round),
                     f.varint(grantedBy, 0, (1 << Configuration.MAX_VOTERS) - 1),
                     f.varint(maxMillis, 0, Integer.MAX_VALUE),
-                    byVoter(nonces, f),
                     f.varint(nextMillis, 0, LeaseTime.MAX_MILLIS));
         }
-    }
-
-    private static List<Integer> byVoter(List<Integer> nonces, Fields f) {
-        return f.list(nonces, Configuration.MAX_VOTERS, Integer.BYTES, 0, (nonce, fields) -> fields.i32(nonce));
     }
 
     /** A member that is slow to release tells newer ones which slots it is still busy with, as of this epoch. */
@@ -234,7 +225,14 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
         }
     }
 
-    // ---- Paxos for the successor of the configuration with this epoch ----
+    // ---- the successor of a configuration ----
+
+    /** A step of Paxos among the voters of this epoch. With an arbiter, phase 2 only hands them the proposal. */
+    sealed interface Consensus extends Body {
+        long epoch();
+
+        long ballot();
+    }
 
     /**
      * A proposed configuration.
@@ -244,6 +242,18 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     record Proposal(ConfigurationDelta next, List<Long> evicted) implements Encodable {
         static final Proposal NONE = new Proposal(ConfigurationDelta.NONE, List.of());
 
+        /** Tells the voters, the top of the tree, and those who asked for their removal. Others learn of theirs when they renew. */
+        void announce(Configuration current, RingContext context) {
+            if (!evicted.isEmpty()) CoverageProbe.MEMBER_EVICTED.hit();
+            Configuration chosen = next.applyTo(current);
+            Set<String> members = new TreeSet<>(chosen.nonVoters(context.limits()).top());
+            for (Configuration configuration : List.of(current, chosen))
+                for (Process voter : configuration.voters()) members.add(voter.name());
+            for (Entry entry : current.entries())
+                if (chosen.indexOf(entry.name()) < 0 && !evicted.contains(entry.id())) members.add(entry.name());
+            for (String member : members) context.send(member, new Commit(List.of(next)));
+        }
+
         @Override
         public Proposal visitFields(Fields f) {
             return new Proposal(next.visitFields(f), ids(evicted, f));
@@ -251,7 +261,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     }
 
     /** Phase 1a. */
-    record Prepare(long epoch, long ballot) implements Body {
+    record Prepare(long epoch, long ballot) implements Consensus {
         /** A ballot that only asks which leases have ended, and so disturbs no other proposer (Raft's pre-vote). */
         static final long PRE_VOTE = 1;
 
@@ -262,7 +272,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     }
 
     /**
-     * Phase 1b.
+     * Phase 1b. It also refuses a lower ballot.
      *
      * @param acceptedBallot 0 if the voter has accepted nothing
      * @param expired the processes whose lease has ended at this voter
@@ -276,7 +286,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
             Proposal accepted,
             List<Long> expired,
             List<Long> overdue)
-            implements Body {
+            implements Consensus {
         @Override
         public Promise visitFields(Fields f) {
             return new Promise(
@@ -291,7 +301,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     }
 
     /** Phase 2a. */
-    record Accept(long epoch, long ballot, Proposal proposal) implements Body {
+    record Accept(long epoch, long ballot, Proposal proposal) implements Consensus {
         @Override
         public Accept visitFields(Fields f) {
             return new Accept(counter(epoch, f), counter(ballot, f), proposal.visitFields(f));
@@ -299,18 +309,10 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     }
 
     /** Phase 2b. */
-    record Accepted(long epoch, long ballot, long voter) implements Body {
+    record Accepted(long epoch, long ballot, long voter) implements Consensus {
         @Override
         public Accepted visitFields(Fields f) {
             return new Accepted(counter(epoch, f), counter(ballot, f), f.i64(voter));
-        }
-    }
-
-    /** The voter has promised this higher ballot. */
-    record Rejected(long epoch, long ballot) implements Body {
-        @Override
-        public Rejected visitFields(Fields f) {
-            return new Rejected(counter(epoch, f), counter(ballot, f));
         }
     }
 
@@ -351,11 +353,12 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      *
      * @param epoch of the sender's configuration
      * @param nextEpoch 0 to only ask; otherwise the receiver gives up its vote for a configuration with this epoch
+     * @param arbiter the sender's {@link Attributes#arbiter}
      */
-    record Poll(long id, long epoch, long nextEpoch) implements Body {
+    record Poll(long id, long epoch, long nextEpoch, int arbiter) implements Body {
         @Override
         public Poll visitFields(Fields f) {
-            return new Poll(f.i64(id), counter(epoch, f), counter(nextEpoch, f));
+            return new Poll(f.i64(id), counter(epoch, f), counter(nextEpoch, f), f.varint(arbiter, 0, Attributes.MAX_ARBITER));
         }
     }
 
@@ -366,7 +369,6 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param highestToken the highest epoch that it has seen, persisted or agreed to
      * @param waitMillis until all leases have ended that it or an earlier process of this member may have granted;
      *     {@link #BUSY} if the member has a quorum, or waits for seeds or another recovery
-     * @param hadEntry whether it had an entry in that configuration, and has not given it up by choice
      */
     record PollReply(
             long pollId,
@@ -375,8 +377,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
             Attributes attributes,
             long epoch,
             long highestToken,
-            int waitMillis,
-            boolean hadEntry)
+            int waitMillis)
             implements Body {
         static final int BUSY = -1;
 
@@ -389,8 +390,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                     attributes.visitFields(f),
                     counter(epoch, f),
                     counter(highestToken, f),
-                    f.varint(waitMillis + 1, 0, 3 * LeaseTime.MAX_MILLIS) - 1,
-                    f.flag(hadEntry));
+                    f.varint(waitMillis + 1, 0, 3 * LeaseTime.MAX_MILLIS) - 1);
         }
     }
 
@@ -402,13 +402,5 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
             case Ready ready -> ready.member();
             default -> null;
         };
-    }
-
-    /** See {@link RingCommand.EndEpoch}. */
-    record EndEpoch(long epoch) implements Body {
-        @Override
-        public EndEpoch visitFields(Fields f) {
-            return new EndEpoch(counter(epoch, f));
-        }
     }
 }

@@ -42,12 +42,6 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
         this.random = random;
     }
 
-    /** Returns why this node's member list cannot be trusted to be that of the cluster; empty if it can. */
-    static String membershipWaitReason(ProtocolContext node) {
-        if (node.hasNameConflict()) return "another node has this node's name";
-        return node.isJoining() && !node.isColdStart() ? "this node has not joined the cluster yet" : "";
-    }
-
     @Override
     public void handle(Input<RingMessage, RingCommand> input, ProtocolContext node, List<Effect<RingMessage>> effects) {
         switch (input) {
@@ -111,22 +105,16 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 RingInstance ring = rings.get(RingMembers.idOf(name));
                 if (ring != null) ring.drain();
             }
-            case RingCommand.EndEpoch(String name, long epoch) ->
-                endEpoch(RingMembers.idOf(name), epoch, node, effects);
+            case RingCommand.EndEpoch(String name, long epoch) -> {
+                RingInstance ring = rings.get(RingMembers.idOf(name));
+                if (ring != null) ring.ownership.endEpoch(epoch);
+            }
             case RingCommand.HandOff() -> {
                 isLeaving = true;
                 rings.values().forEach(RingInstance::leave);
             }
             case RingCommand.TokenPersisted(long token) -> persistedToken = Math.max(persistedToken, token);
         }
-    }
-
-    private void endEpoch(long id, long epoch, ProtocolContext node, List<Effect<RingMessage>> effects) {
-        RingInstance ring = rings.get(id);
-        if (ring == null) return;
-        Context context = new Context(id, node, effects);
-        for (String voter : ring.view().voters()) context.send(voter, new RingMessage.EndEpoch(epoch));
-        context.advance(ring);
     }
 
     private void onMemberChanged(MemberChanged change) {

@@ -1,7 +1,7 @@
 package dev.grapevine.ring;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.internal.OpenRing;
+import dev.grapevine.membership.Member;
 
 /**
  * How a node takes part in a ring.
@@ -46,10 +46,6 @@ public record RingSettings(
 
     public RingSettings withArbiter() {
         return new RingSettings(expected, tagKey, tagValue, leaseTime, graceMillis, true);
-    }
-
-    ArbiterUse arbiter() {
-        return hasArbiter ? ArbiterUse.WHEN_NEEDED : ArbiterUse.NEVER;
     }
 
     /** Returns these settings for a node that never has peers. */

@@ -8,7 +8,6 @@ import dev.grapevine.ring.RingMessage.Accepted;
 import dev.grapevine.ring.RingMessage.Prepare;
 import dev.grapevine.ring.RingMessage.Promise;
 import dev.grapevine.ring.RingMessage.Proposal;
-import dev.grapevine.ring.RingMessage.Rejected;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,13 +27,15 @@ import org.jspecify.annotations.Nullable;
  * <li>A voter that has accepted other voters grants nothing, and the new voters evict no one for the length of a lease.
  *     So leases from the old voters run out before the new ones could overlook them.
  * </ol>
+ * With an arbiter a lease takes all voters, so one that has voted without a break knows all leases, and need not wait.
  */
 final class Voter {
-    private final long id;
+    final long id;
+    private final long firstGrantNanos;
     private Configuration configuration = Configuration.NONE;
     private Map<Long, Long> grantedNanos = Map.of(); // by process, for every entry: the last grant
     private final Map<Long, LeaseTime> leaseTimes = new HashMap<>(); // by process; never iterated
-    private long votersChangedNanos;
+    private long sinceNanos; // leases from before then may have been made without this voter
 
     // The Paxos instance for the successor of the present configuration.
     private long promisedBallot;
@@ -42,13 +44,16 @@ final class Voter {
     private final Set<Long> evicting = new HashSet<>(); // never iterated
     private boolean isUndecided;
 
-    Voter(long id) {
+    /** @param firstGrantNanos until then, leases may last that it has granted under an earlier id */
+    Voter(long id, long firstGrantNanos) {
+        this.firstGrantNanos = firstGrantNanos;
         this.id = id;
     }
 
-    void onConfiguration(Configuration next, long nowNanos) {
+    void onConfiguration(Configuration next, int epochStep, long nowNanos) {
         Invariant.check(next.epoch() > configuration.epoch(), "a voter forgets its promises only for a later epoch");
-        if (next.votersEpoch() != configuration.votersEpoch()) votersChangedNanos = nowNanos;
+        boolean hasNoBreak = configuration.hasArbiter() && next.epoch() == configuration.epoch() + epochStep;
+        if (next.votersEpoch() != configuration.votersEpoch() && !hasNoBreak) sinceNanos = nowNanos;
         leaseTimes.clear();
         for (Entry entry : next.entries()) leaseTimes.put(entry.id(), entry.leaseTime());
         Map<Long, Long> granted = new LinkedHashMap<>();
@@ -68,6 +73,7 @@ final class Voter {
         boolean votersMayChange =
                 acceptedBallot > 0 && accepted.next().changes().votersEpoch() != configuration.votersEpoch();
         if (votersMayChange || evicting.contains(process) || !hasEntry(process)) return false;
+        if (nowNanos < firstGrantNanos && !configuration.hasArbiter()) return false;
         assert !accepted.evicted().contains(process)
                 : "a voter grants nothing to a process whose eviction it has accepted";
         Invariant.check(acceptedBallot == 0 || isUndecided, "a voter knows that what it has accepted may be chosen");
@@ -88,12 +94,48 @@ final class Voter {
     }
 
     private long expiryNanos(long process, long lastGrantNanos) {
-        return Math.max(lastGrantNanos, votersChangedNanos) + leaseTime(process).promiseNanos();
+        return Math.max(Math.max(lastGrantNanos, sinceNanos) + leaseTime(process).promiseNanos(), inheritedNanos());
     }
 
-    private boolean mayHoldLease(long process, long nowNanos) {
+    private long inheritedNanos() {
+        return sinceNanos + LeaseTime.withDrift(configuration.inheritedMillis() * 1_000_000L);
+    }
+
+    /** Returns whether all leases have ended that voters may have granted whom a member has replaced. */
+    boolean hasOutlastedInherited(long nowNanos) {
+        return nowNanos >= inheritedNanos();
+    }
+
+    /** Returns when half of this process's lease will have passed without a renewal. */
+    long silentNanos(long process) {
         Long nanos = grantedNanos.get(process);
-        return nanos != null && (nowNanos < expiryNanos(process, nanos) || !evicting.contains(process));
+        return nanos == null ? Long.MAX_VALUE : nanos + leaseTime(process).silenceNanos();
+    }
+
+    /** Returns the processes whose leases have ended. */
+    List<Long> expired(long nowNanos) {
+        return select((process, nanos) -> nowNanos >= expiryNanos(process, nanos));
+    }
+
+    /** Returns the processes that have missed a renewal. */
+    List<Long> overdue(long nowNanos) {
+        return select((process, nanos) -> nowNanos - nanos >= leaseTime(process).overdueNanos());
+    }
+
+    private List<Long> select(BiPredicate<Long, Long> filter) {
+        List<Long> selected = new ArrayList<>();
+        grantedNanos.forEach((process, nanos) -> {
+            if (filter.test(process, nanos)) selected.add(process);
+        });
+        return selected;
+    }
+
+    /** If the leases of all these processes have ended, grants them no more and returns true. */
+    boolean evict(List<Long> processes, long nowNanos) {
+        for (long process : processes)
+            if (grantedNanos.get(process) instanceof Long nanos && nowNanos < expiryNanos(process, nanos)) return false;
+        for (long process : processes) if (hasEntry(process)) evicting.add(process);
+        return true;
     }
 
     private LeaseTime leaseTime(long process) {
@@ -109,42 +151,31 @@ final class Voter {
         return promisedBallot;
     }
 
-    RingMessage.Body onPrepare(Prepare prepare, long nowNanos) {
-        if (prepare.ballot() != Prepare.PRE_VOTE) {
-            if (prepare.ballot() < promisedBallot) return new Rejected(configuration.epoch(), promisedBallot);
-            promisedBallot = prepare.ballot();
-        }
+    Promise onPrepare(Prepare prepare, long nowNanos) {
+        if (prepare.ballot() == Prepare.PRE_VOTE) return promise(Prepare.PRE_VOTE, nowNanos);
+        promisedBallot = Math.max(promisedBallot, prepare.ballot());
+        return promise(promisedBallot, nowNanos);
+    }
+
+    private Promise promise(long ballot, long nowNanos) {
         Invariant.check(acceptedBallot <= promisedBallot, "a voter has promised the ballot that it has accepted");
-        List<Long> expired = new ArrayList<>();
-        List<Long> overdue = new ArrayList<>();
-        grantedNanos.forEach((process, nanos) -> {
-            if (nowNanos >= expiryNanos(process, nanos)) expired.add(process);
-            if (nowNanos - nanos >= leaseTime(process).overdueNanos()) overdue.add(process);
-        });
-        return new Promise(configuration.epoch(), prepare.ballot(), id, acceptedBallot, accepted, expired, overdue);
+        return new Promise(configuration.epoch(), ballot, id, acceptedBallot, accepted, expired(nowNanos), overdue(nowNanos));
     }
 
     /** Returns null while a lease of an evicted process still runs; the proposer retries. */
     RingMessage.@Nullable Body onAccept(Accept accept, long nowNanos) {
-        if (accept.ballot() < promisedBallot) return new Rejected(configuration.epoch(), promisedBallot);
+        if (accept.ballot() < promisedBallot) return promise(promisedBallot, nowNanos);
         long step = accept.proposal().next().changes().epoch() - configuration.epoch();
         if (step != 1 && step != GroupView.EPOCH_STEP) return null;
         promisedBallot = accept.ballot();
         isUndecided = true;
-        boolean leasesHaveEnded = true;
-        for (long process : accept.proposal().evicted()) {
-            Long nanos = grantedNanos.get(process);
-            if (nanos == null) continue;
-            evicting.add(process);
-            leasesHaveEnded &= nowNanos >= expiryNanos(process, nanos);
-        }
-        if (!leasesHaveEnded) {
+        // Other voters may have accepted it already, so the leases must run out here too.
+        for (long process : accept.proposal().evicted()) if (hasEntry(process)) evicting.add(process);
+        if (!evict(accept.proposal().evicted(), nowNanos)) {
             CoverageProbe.EVICTION_AWAITS_LEASE.hit();
             return null;
         }
         Invariant.check(promisedBallot >= acceptedBallot, "the ballots that a voter accepts never decrease");
-        assert accept.proposal().evicted().stream().noneMatch(process -> mayHoldLease(process, nowNanos))
-                : "a voter accepts an eviction only after the lease has ended, and renews it no more";
         acceptedBallot = promisedBallot;
         accepted = accept.proposal();
         return new Accepted(configuration.epoch(), acceptedBallot, id);

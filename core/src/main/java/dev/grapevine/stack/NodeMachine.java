@@ -618,6 +618,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public boolean hasSilentSeeds() {
+            return membership.hasSilentSeeds();
+        }
+
+        @Override
         public @Nullable List<Address> unreachableSeeds() {
             return membership.unreachableSeeds();
         }

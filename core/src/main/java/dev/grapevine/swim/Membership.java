@@ -350,6 +350,11 @@ public final class Membership {
         return seeds.coldStartWaitReason(context.nowNanos);
     }
 
+    /** Returns whether some seed, configured or provided, is neither this node nor a live member, or may not be. */
+    public boolean hasSilentSeeds() {
+        return seeds.hasSilentSeed() || !List.of().equals(unreachableSeeds());
+    }
+
     /** Returns what the seed providers list besides the live members; null while one fails or has dropped this node. */
     public @Nullable List<Address> unreachableSeeds() {
         return seeds.provided.unreachable();

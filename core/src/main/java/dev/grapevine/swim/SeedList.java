@@ -139,7 +139,7 @@ final class SeedList {
         provided.onPause(pauseNanos);
     }
 
-    private boolean hasSilentSeed() {
+    boolean hasSilentSeed() {
         if (expectsSeeds) return true;
         for (Seed seed : seeds) if (seed.configured && isSilent(seed)) return true;
         return false;

@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
 /** The context of a ring on the first of the listed members, at a time that the test sets. */
 final class FixedContext implements RingContext, ProtocolContext {
     static final long RING = 7;
-    static final Attributes ATTRIBUTES = new Attributes(3, LeaseTime.DEFAULT, ArbiterUse.NEVER, 0, 0);
+    static final Attributes ATTRIBUTES = new Attributes(3, LeaseTime.DEFAULT, Attributes.NO_ARBITER, 0, 0);
 
     final List<Member> members = new ArrayList<>();
     final List<RingMessage.Body> sent = new ArrayList<>();

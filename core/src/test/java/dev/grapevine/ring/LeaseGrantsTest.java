@@ -19,16 +19,16 @@ class LeaseGrantsTest {
     private final MemberLease lease = new MemberLease(LeaseTime.DEFAULT, 0);
 
     private static Configuration configuration(long epoch, long votersEpoch, Process... voters) {
-        return new Configuration(epoch, 1, votersEpoch, 3, List.of(voters), "", List.of(), Configuration.ANYONE);
+        return new Configuration(epoch, 1, votersEpoch, 3, List.of(voters), "", List.of(), Attributes.NO_ARBITER, 0);
     }
 
     /** Returns whether a grant by A before the change and one by B after it make a lease. */
     private boolean grantsAddUpAcross(Configuration next) {
-        lease.onConfiguration(configuration(1, 1, A, B, C));
+        lease.onConfiguration(configuration(1, 1, A, B, C), 0);
         int round = lease.startRound(context);
-        lease.onRenewal(new Renewal(1, A.id(), round, true, LeaseTime.MAX_MILLIS, 0), 0);
-        lease.onConfiguration(next);
-        lease.onRenewal(new Renewal(next.epoch(), B.id(), round, true, LeaseTime.MAX_MILLIS, 0), 0);
+        lease.onRenewal(new Renewal(1, A.id(), round, true, LeaseTime.MAX_MILLIS), 0);
+        lease.onConfiguration(next, 0);
+        lease.onRenewal(new Renewal(next.epoch(), B.id(), round, true, LeaseTime.MAX_MILLIS), 0);
         return !context.hasPassed(lease.until());
     }
 

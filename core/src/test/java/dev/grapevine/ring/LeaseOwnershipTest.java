@@ -16,7 +16,6 @@ import dev.grapevine.ring.RingMessage.PollReply;
 import dev.grapevine.ring.RingMessage.Prepare;
 import dev.grapevine.ring.RingMessage.Promise;
 import dev.grapevine.ring.RingMessage.Proposal;
-import dev.grapevine.ring.RingMessage.Rejected;
 import dev.grapevine.ring.RingMessage.Renew;
 import dev.grapevine.ring.RingMessage.Renewal;
 import dev.grapevine.ring.RingMessage.Report;
@@ -51,7 +50,7 @@ class LeaseOwnershipTest {
         for (int id = 1; id <= 4; id++) context.members.add(FixedContext.participant(id, EXPECTED, WEIGHT));
         ownership = new LeaseOwnership(RingSettings.of(EXPECTED), holdings, context);
         advance();
-        receive(new Poll(1, 0, 0));
+        receive(new Poll(1, 0, 0, Attributes.NO_ARBITER));
         self = context.sent(PollReply.class).getLast().process();
     }
 
@@ -73,12 +72,12 @@ class LeaseOwnershipTest {
                 .map(owner -> new Entry(owner, WEIGHT, FixedContext.ATTRIBUTES, EPOCH, EPOCH))
                 .toList();
         receive(new Commit(
-                new Configuration(epoch, EPOCH, votersEpoch, EXPECTED, voters, "", entries, Configuration.ANYONE)));
+                new Configuration(epoch, EPOCH, votersEpoch, EXPECTED, voters, "", entries, Attributes.NO_ARBITER, 0)));
     }
 
     private void grantLease(Process... voters) {
         int round = context.sent(Renew.class).getLast().round();
-        for (Process voter : voters) receive(new Renewal(EPOCH, voter.id(), round, true, LeaseTime.MAX_MILLIS, 0));
+        for (Process voter : voters) receive(new Renewal(EPOCH, voter.id(), round, true, LeaseTime.MAX_MILLIS));
     }
 
     /** Lets time pass until the node sends a message of this type. */
@@ -99,7 +98,7 @@ class LeaseOwnershipTest {
         receive(new Prepare(EPOCH, 51));
         commit(List.of(self, N2, N3), self, N2, N3);
         receive(new Prepare(EPOCH, 27));
-        assertThat(context.sent(Rejected.class)).containsExactly(new Rejected(EPOCH, 51));
+        assertThat(context.sent(Promise.class)).extracting(Promise::ballot).containsExactly(51L, 51L);
     }
 
     @Test
@@ -136,7 +135,7 @@ class LeaseOwnershipTest {
         Poll poll = next(Poll.class);
         Process restarted = new Process("n3", 33);
         for (Process member : List.of(self, N2, restarted))
-            receive(new PollReply(poll.id(), member, WEIGHT, FixedContext.ATTRIBUTES, EPOCH, EPOCH, 0, false));
+            receive(new PollReply(poll.id(), member, WEIGHT, FixedContext.ATTRIBUTES, EPOCH, EPOCH, 0));
         grantLease(N2, N4);
         assertThat(next(Poll.class).nextEpoch())
                 .as("the epoch for which members are to give up their votes")
@@ -151,8 +150,7 @@ class LeaseOwnershipTest {
                 EPOCH,
                 N3.id(),
                 0,
-                new Report("", OwnershipStrategy.ABSENT, FixedContext.ATTRIBUTES, false, true, false),
-                0));
+                new Report("", OwnershipStrategy.ABSENT, FixedContext.ATTRIBUTES, false, true, false, false)));
         promise(next(Prepare.class)); // the pre-vote
         promise(context.sent(Prepare.class).getLast());
         assertThat(next(Accept.class).proposal().next().changes().voters()).containsExactly(self, N2);
@@ -242,8 +240,12 @@ class LeaseOwnershipTest {
     void aLargeRingWithoutAQuorumReadsTheArbiterLessOften() {
         for (int id = 5; id <= 100; id++) context.members.add(FixedContext.participant(id, EXPECTED, WEIGHT));
         ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(), holdings, context);
-        for (; context.nowNanos < LeaseTime.DEFAULT.termNanos(); context.nowNanos += MemberLease.RETRY_NANOS) advance();
-        assertThat(context.arbiterCalls).isOne();
+        for (; context.nowNanos < 2 * LeaseTime.DEFAULT.durationNanos(); context.nowNanos += MemberLease.RETRY_NANOS) {
+            advance();
+            String record = new ArbiterRecord(77, 1, 1, 54_000, context.arbiterCalls).format();
+            ownership.onArbiterResult(new RingCommand.ArbiterResult("", context.arbiterCalls, record, null), context.nowNanos);
+        }
+        assertThat(context.arbiterCalls).isEqualTo(2);
     }
 
     private void commitLargeRing(long epoch) {
@@ -264,30 +266,30 @@ class LeaseOwnershipTest {
 
     @Test
     void aMemberRenewsInStepWithItsParent() {
-        receive(new BatchRenewal(EPOCH, renewInBatch().round(), 0b11, LeaseTime.MAX_MILLIS, List.of(), 7));
+        receive(new BatchRenewal(EPOCH, renewInBatch().round(), 0b11, LeaseTime.MAX_MILLIS, 7));
         assertThat(ownership.nextDeadlineNanos()).isEqualTo(context.nowNanos + 7_000_000);
     }
 
     @Test
     void requestsFromOutsideTheSubtreeDoNotFillTheBatch() {
         BatchRenew own = renewInBatch();
-        receive(new BatchRenewal(EPOCH, own.round(), 0b11, LeaseTime.MAX_MILLIS, List.of(), 0));
+        receive(new BatchRenewal(EPOCH, own.round(), 0b11, LeaseTime.MAX_MILLIS, 0));
         BitSet stranger = new BitSet();
         stranger.set(100);
         for (int round = 0; round < 100; round++)
-            receive(new BatchRenew(EPOCH, own.fingerprint(), round, stranger, new BitSet(), List.of()));
+            receive(new BatchRenew(EPOCH, own.fingerprint(), round, stranger, new BitSet()));
         context.sent.clear();
 
         assertThat(next(BatchRenew.class).members()).isEqualTo(own.members());
     }
 
     @Test
-    void aVoterWhoseTermIsRunningOutDoesNotShortenABatchedLease() {
+    void aBatchedLeaseLastsNoLongerThanAnyOfItsVotersAllows() {
         int round = renewInBatch().round();
         long before = ownership.validUntil().nanos();
-        for (int index = 0; index < 3; index++)
-            receive(new BatchRenewal(EPOCH, round, 1 << index, index == 0 ? 100 : LeaseTime.MAX_MILLIS, List.of(), 0));
-        assertThat(ownership.validUntil().nanos()).isGreaterThan(before);
+        for (int index = 0; index < 2; index++)
+            receive(new BatchRenewal(EPOCH, round, 1 << index, index == 0 ? 100 : LeaseTime.MAX_MILLIS, 0));
+        assertThat(ownership.validUntil().nanos()).isEqualTo(before);
     }
 
     @Test
@@ -301,9 +303,18 @@ class LeaseOwnershipTest {
     }
 
     @Test
-    void aNewcomerLooksForTheVotersBeforeItTurnsToTheArbiter() {
-        ownership = new LeaseOwnership(RingSettings.of(EXPECTED).withArbiter(), holdings, context);
+    void aLargeRingCollectsReportsForLonger() {
+        Stream<Process> others = IntStream.range(500, 700).mapToObj(id -> new Process("n" + id, id));
+        Process[] owners = Stream.concat(Stream.of(self), others).toArray(Process[]::new);
+        commit(List.of(self, owners[1], owners[2]), owners);
+        grantLease(self, owners[1]);
+        context.sent.clear();
+        receive(new Renew(EPOCH, 500, 0, new Report("", 1, FixedContext.ATTRIBUTES, false, false, false, false)));
+        context.nowNanos += 100_000_000;
         advance();
-        assertThat(context.arbiterCalls).isZero();
+        assertThat(context.sent(Prepare.class)).isEmpty();
+        context.nowNanos += 20_000_000;
+        advance();
+        assertThat(context.sent(Prepare.class)).isNotEmpty();
     }
 }

@@ -40,7 +40,7 @@ class OwnershipRulesTest {
         assertThat(members.owners(OwnerTable.EMPTY).participants())
                 .extracting(Participant::name)
                 .containsExactly("n1");
-        assertThat(members.warning(3)).contains("not exclusive at n3");
+        assertThat(members.misconfiguration(3, true)).contains("not exclusive at n3");
     }
 
     @Test
@@ -61,9 +61,9 @@ class OwnershipRulesTest {
 
     @Test
     void aRepeatedPrepareGetsItsPromiseAgain() {
-        Voter voter = new Voter(1);
+        Voter voter = new Voter(1, 0);
         voter.onConfiguration(
-                new Configuration(1, 1, 1, 1, List.of(new Process("a", 1)), "", List.of(), Configuration.ANYONE), 0);
+                new Configuration(1, 1, 1, 1, List.of(new Process("a", 1)), "", List.of(), Attributes.NO_ARBITER, 0), 1, 0);
         voter.onPrepare(new RingMessage.Prepare(1, 7), 0);
         assertThat(voter.onPrepare(new RingMessage.Prepare(1, 7), 0)).isInstanceOf(RingMessage.Promise.class);
     }
@@ -71,7 +71,7 @@ class OwnershipRulesTest {
     @Test
     void aBusyMemberIsStillBusyAfterDecoding() {
         var busy = new RingMessage.PollReply(
-                1, new Process("a", 1), 1, FixedContext.ATTRIBUTES, 1, 1, RingMessage.PollReply.BUSY, false);
+                1, new Process("a", 1), 1, FixedContext.ATTRIBUTES, 1, 1, RingMessage.PollReply.BUSY);
         Fields out = Fields.growingWriter();
         busy.visitFields(out);
         assertThat(busy.visitFields(Fields.reader(ByteBuffer.wrap(out.toByteArray()))))

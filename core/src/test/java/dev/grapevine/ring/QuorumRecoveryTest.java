@@ -9,6 +9,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.swim.Members;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,7 @@ class QuorumRecoveryTest {
 
     private final FixedContext context = new FixedContext();
     private final QuorumRecovery recovery = new QuorumRecovery(null);
+    private Obstacle obstacle;
 
     private void setPresent(int... ids) {
         context.members.clear();
@@ -31,7 +33,7 @@ class QuorumRecoveryTest {
         List<Process> voters =
                 IntStream.of(voterIds).mapToObj(id -> new Process("n" + id, id)).toList();
         recovery.onConfiguration(
-                new Configuration(1, 1, 1, EXPECTED, voters, lastLeaver, List.of(), Configuration.ANYONE));
+                new Configuration(1, 1, 1, EXPECTED, voters, lastLeaver, List.of(), Attributes.NO_ARBITER, 0));
     }
 
     private void advanceOneSecond() {
@@ -43,14 +45,15 @@ class QuorumRecoveryTest {
         context.sent.clear();
         for (int i = 0; i < 2; i++) advanceOneSecond();
         boolean polls = context.sent.stream().anyMatch(RingMessage.Poll.class::isInstance);
-        assertThat(recovery.waitReason().isEmpty()).as(recovery.waitReason()).isEqualTo(polls);
-        recovery.reset();
+        obstacle = recovery.obstacle();
+        assertThat(obstacle == null).as("%s", obstacle).isEqualTo(polls);
+        recovery.stop();
         return polls;
     }
 
     private void report(Kind kind, Status status, int id) {
         Evidence evidence = new Evidence(0, status, 0, "n" + id, List.of(), List.of(), 0, null, 0, "");
-        recovery.onMemberChanged(new MemberChanged(kind, Members.member(id, 1000, 0, status), null, evidence));
+        recovery.departures.onMemberChanged(new MemberChanged(kind, Members.member(id, 1000, 0, status), null, evidence));
     }
 
     @Test
@@ -85,7 +88,7 @@ class QuorumRecoveryTest {
         assertThat(startsAPoll()).isTrue();
         context.members.add(FixedContext.participant(4, EXPECTED, 1).withStatus(Status.FAILED, 0));
         assertThat(startsAPoll()).isFalse();
-        assertThat(recovery.waitReason()).contains("n3, n4");
+        assertThat(obstacle).isEqualTo(new Obstacle.MayRunAt(Set.of("n3", "n4")));
     }
 
     @Test

@@ -9,7 +9,6 @@ import dev.grapevine.ring.RingMessage.Accepted;
 import dev.grapevine.ring.RingMessage.Prepare;
 import dev.grapevine.ring.RingMessage.Promise;
 import dev.grapevine.ring.RingMessage.Proposal;
-import dev.grapevine.ring.RingMessage.Rejected;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,13 +20,13 @@ class VoterTest {
     private static final Process B = new Process("b", 2);
     private static final Process C = new Process("c", 3);
 
-    private final Voter voter = new Voter(A.id());
+    private final Voter voter = new Voter(A.id(), 0);
 
     private static Configuration configuration(long epoch, long votersEpoch, List<Process> voters, Process... members) {
         List<Entry> entries = List.of(members).stream()
                 .map(member -> new Entry(member, 1, FixedContext.ATTRIBUTES, 1, 1))
                 .toList();
-        return new Configuration(epoch, 1, votersEpoch, 3, voters, "", entries, Configuration.ANYONE);
+        return new Configuration(epoch, 1, votersEpoch, 3, voters, "", entries, Attributes.NO_ARBITER, 0);
     }
 
     private static Proposal proposal(Configuration next, List<Long> evicted) {
@@ -36,7 +35,7 @@ class VoterTest {
 
     @BeforeEach
     void becomeAVoter() {
-        voter.onConfiguration(configuration(1, 1, List.of(A, B), A, B, C), 0);
+        voter.onConfiguration(configuration(1, 1, List.of(A, B), A, B, C), 1, 0);
     }
 
     @Test
@@ -61,7 +60,7 @@ class VoterTest {
 
     @Test
     void newVotersWaitOutTheLeasesOfTheOldOnes() {
-        voter.onConfiguration(configuration(2, 2, List.of(A, C), A, B, C), NOW);
+        voter.onConfiguration(configuration(2, 2, List.of(A, C), A, B, C), 1, NOW);
         assertThat(voter.firstExpiryNanos()).isEqualTo(NOW + LeaseTime.DEFAULT.promiseNanos());
     }
 
@@ -69,10 +68,10 @@ class VoterTest {
     void aPromiseRejectsLowerBallotsAndReportsWhatWasAccepted() {
         Proposal proposal = proposal(configuration(2, 1, List.of(A, B), A, B), List.of());
         voter.onAccept(new Accept(1, 7, proposal), NOW);
-        Promise promise = (Promise) voter.onPrepare(new Prepare(1, 9), NOW);
+        Promise promise = voter.onPrepare(new Prepare(1, 9), NOW);
         assertThat(promise.acceptedBallot()).isEqualTo(7);
         assertThat(promise.accepted()).isEqualTo(proposal);
-        assertThat(voter.onPrepare(new Prepare(1, 8), NOW)).isEqualTo(new Rejected(1, 9));
-        assertThat(voter.onAccept(new Accept(1, 8, proposal), NOW)).isEqualTo(new Rejected(1, 9));
+        assertThat(voter.onPrepare(new Prepare(1, 8), NOW)).isEqualTo(promise);
+        assertThat(voter.onAccept(new Accept(1, 8, proposal), NOW)).isEqualTo(promise);
     }
 }

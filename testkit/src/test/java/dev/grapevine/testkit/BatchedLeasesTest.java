@@ -21,15 +21,10 @@ import org.junit.jupiter.api.Test;
 class BatchedLeasesTest {
     private static final int MEMBERS = 40;
 
-    /**
-     * A voter's: two to each other voter, one to each zone and each child of a dead parent, a path ack to each of these
-     * every two seconds, a probe, an ack, and gossip to three.
-     */
-    private static final int MAX_PACKETS = 2 * 4 + 2 + 8 + (4 + 2 + 8) / 2 + 2 + 3;
-
     @AutoClose
     private final SimulatedCluster cluster = SimulatedCluster.of(MEMBERS, 1);
 
+    private int voters = 5;
     private boolean reachesArbiter = true;
     private Deployment<Ring> rings;
 
@@ -62,6 +57,15 @@ class BatchedLeasesTest {
                 () -> others.stream().allMatch(ring -> ring.unavailableReason().isEmpty()));
     }
 
+    /**
+     * A voter's: two to each other voter, one to each zone and each child of a dead parent, a path ack to each of these
+     * every two seconds, a probe, an ack, and gossip to three.
+     */
+    private int maxPackets() {
+        int others = voters - 1;
+        return 2 * others + 2 + 8 + (others + 2 + 8) / 2 + 2 + 3;
+    }
+
     private long[] packets() {
         return cluster.simulation().hosts().stream()
                 .mapToLong(host -> host.traffic().datagramsSent())
@@ -76,7 +80,7 @@ class BatchedLeasesTest {
         Arrays.setAll(sent, i -> sent[i] - before[i]);
         assertThat(Arrays.stream(sent).max().orElseThrow() / 4)
                 .as("packets per second")
-                .isLessThanOrEqualTo(MAX_PACKETS);
+                .isLessThanOrEqualTo(maxPackets());
         return IntStream.range(0, MEMBERS)
                 .boxed()
                 .sorted(Comparator.comparingLong(i -> -sent[i]))
@@ -114,6 +118,7 @@ class BatchedLeasesTest {
     @Tag("slow")
     void anOutageOfTheArbiterCostsNeitherLeasesNorLoad() {
         InMemoryArbiter arbiter = new InMemoryArbiter();
+        voters = 25; // with an arbiter, whatever the expected size
         start(builder -> builder.arbiter(arbiter.client(() -> reachesArbiter)));
         reachesArbiter = false;
         assertLeased(ofSeconds(15), -1);

@@ -8,17 +8,14 @@ import dev.grapevine.ring.RingCommand.ArbiterResult;
 import dev.grapevine.ring.RingEvent.CallArbiter;
 import dev.grapevine.runtime.Driver;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Performs the calls of the {@link Arbiter} that a node's rings ask for, and gives the machine their results. Thread-safe. */
 public final class ArbiterCalls {
-    private static final long TIMEOUT_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = TimeUnit.NANOSECONDS.toSeconds(CallArbiter.TIMEOUT_NANOS);
     private static final int MAX_CALLS_PER_RING = 8; // including those that ignore their interrupt
 
     private final Arbiter arbiter;
@@ -59,7 +56,7 @@ public final class ArbiterCalls {
                                     Metric.ARBITER_CALLS,
                                     startNanos,
                                     call.ring(),
-                                    outcome.error().isEmpty() ? LocalMeters.OK : failure);
+                                    outcome.error() == null ? LocalMeters.OK : failure);
                         },
                         driver.executor());
     }
@@ -68,26 +65,10 @@ public final class ArbiterCalls {
         String key = cluster + "/" + call.ring();
         String next = call.next();
         try {
-            if (next != null && write(key, call.expected(), next))
-                return new ArbiterResult(call.ring(), call.id(), next, "");
-            String value = arbiter.read(key).orElse(null);
-            if (next != null && Objects.equals(value, call.expected()))
-                return failure(call, "refused a write although its record is unchanged");
-            return new ArbiterResult(call.ring(), call.id(), value, "");
+            String value = next == null ? arbiter.read(key).orElse(null) : arbiter.compareAndSet(key, call.expected(), next) ? next : null;
+            return new ArbiterResult(call.ring(), call.id(), value, null);
         } catch (Throwable e) { // also a LinkageError, from a missing driver or library
             return failure(call, "failed: " + BlockingCalls.describe(e));
-        }
-    }
-
-    private boolean write(String key, @Nullable String expected, String next) throws Exception {
-        try {
-            return arbiter.compareAndSet(key, expected, next);
-        } catch (InterruptedException e) {
-            throw e;
-        } catch (Exception e) {
-            if (Thread.currentThread().isInterrupted()) throw e;
-            if (arbiter.read(key).equals(Optional.of(next))) return true; // only the reply was lost
-            throw e;
         }
     }
 

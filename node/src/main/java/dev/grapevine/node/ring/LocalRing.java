@@ -51,7 +51,7 @@ public final class LocalRing implements Ring {
         this.driver = driver;
         listeners = new RingListeners(name, id, driver);
         state = new State(
-                new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", "", ""), Deadline.PAST);
+                new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", "", false, ""), Deadline.PAST);
     }
 
     public Optional<String> arbiterError() {
@@ -137,7 +137,7 @@ public final class LocalRing implements Ring {
     }
 
     boolean isMisconfigured() {
-        return state.ring.isMisconfigured();
+        return state.ring.needsOperator();
     }
 
     private Optional<String> describe(String predicate) {

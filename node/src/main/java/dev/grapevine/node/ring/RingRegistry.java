@@ -40,7 +40,7 @@ public final class RingRegistry implements NodeHealth.Check {
     private static final long STARTUP_NANOS = 60_000_000_000L; // for the other members of a new cluster to start
     private static final long LOG_DELAY_NANOS = 6_000_000_000L; // longer than a cold start or a failover
 
-    private static final long ARBITER_LOG_DELAY_NANOS = 13_000_000_000L; // a cold start then waits out a challenge
+    private static final long ARBITER_LOG_DELAY_NANOS = 13_000_000_000L; // longer than the restart of a single replica
 
     private final String node;
     private final Driver driver;

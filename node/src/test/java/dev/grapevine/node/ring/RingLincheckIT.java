@@ -41,7 +41,7 @@ class RingLincheckIT {
     }
 
     private static Changed change(Assignment owned, long revocation) {
-        return new Changed("ring", OwnerTable.EMPTY, owned, revocation, false, "", "", "");
+        return new Changed("ring", OwnerTable.EMPTY, owned, revocation, false, "", "", false, "");
     }
 
     /** The only command that the ring posts here is the release. */

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 
 /** The second of three voters, which has just seen the leases of all 200 entries end. */
 @Tag("mutation")
-class ProposerTest {
+class PaxosProposerTest {
 
     private static final long MS = 1_000_000;
 
     private final FixedContext context = new FixedContext();
-    private Proposer proposer;
+    private PaxosProposer proposer;
 
     @BeforeEach
     void start() {
@@ -25,18 +25,18 @@ class ProposerTest {
                 .mapToObj(id -> new Entry(new Configuration.Process("n" + id, id), 1, FixedContext.ATTRIBUTES, 1, 1))
                 .toList();
         var voters = entries.stream().limit(3).map(Entry::process).toList();
-        var configuration = new Configuration(1, 1, 1, 3, voters, "", entries, Configuration.ANYONE);
-        Voter voter = new Voter(101);
-        voter.onConfiguration(configuration, 0);
+        var configuration = new Configuration(1, 1, 1, 3, voters, "", entries, Attributes.NO_ARBITER, 0);
+        Voter voter = new Voter(101, 0);
+        voter.onConfiguration(configuration, 1, 0);
         context.nowNanos = LeaseTime.DEFAULT.promiseNanos();
         MemberLease lease = new MemberLease(LeaseTime.DEFAULT, 1);
-        lease.onConfiguration(configuration);
+        lease.onConfiguration(configuration, 0);
         int round = lease.startRound(context);
         for (int id = 100; id <= 102; id++) {
             context.members.add(FixedContext.participant(id, 3, 1));
-            lease.onRenewal(new RingMessage.Renewal(1, id, round, true, LeaseTime.MAX_MILLIS, 0), context.nowNanos);
+            lease.onRenewal(new RingMessage.Renewal(1, id, round, true, LeaseTime.MAX_MILLIS), context.nowNanos);
         }
-        proposer = new Proposer(configuration, 1, voter, lease, 1);
+        proposer = new PaxosProposer(configuration, 1, voter, lease, new Planner(configuration, 1), () -> false);
         proposer.advance(context);
     }
 
@@ -47,6 +47,7 @@ class ProposerTest {
 
     private void preVote(long voter, Long... expired) {
         proposer.onMessage(
+                context.self().address(),
                 new RingMessage.Promise(
                         1, Prepare.PRE_VOTE, voter, 0, RingMessage.Proposal.NONE, List.of(expired), List.of()),
                 context);
@@ -66,13 +67,6 @@ class ProposerTest {
         preVote(100);
         preVote(102, 200L);
         assertThat(context.sent(Prepare.class).getLast().ballot()).isGreaterThan(Prepare.PRE_VOTE);
-    }
-
-    @Test
-    void aLargeRingCollectsReportsForLonger() {
-        awaitTurn();
-        proposer.onReleased(200, context);
-        assertThat(proposer.nextDeadlineNanos() - context.nowNanos).isGreaterThan(100 * MS);
     }
 
     @Test

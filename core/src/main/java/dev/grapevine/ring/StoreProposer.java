@@ -1,0 +1,204 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.ring.Configuration.Process;
+import dev.grapevine.ring.RingMessage.Accept;
+import dev.grapevine.ring.RingMessage.Accepted;
+import dev.grapevine.ring.RingMessage.Proposal;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes the next configuration to the {@link StoreRegister}. A lease takes all voters, so each knows by itself which
+ * leases have ended, and one compare-and-set drops voters that are silent before that costs the others their leases.
+ *
+ * <p>The record only names a configuration. So the voters that stay get it first, and can go on if its writer crashes.
+ */
+final class StoreProposer implements Proposer {
+    private sealed interface State {}
+
+    /** Looks for a reason to propose at this time. */
+    private record Idle(long checkNanos) implements State {}
+
+    /** Has a reason, and lets the voters before it go first. */
+    private record Waiting(long untilNanos) implements State {}
+
+    /** Needs a recent copy of the record. */
+    private record Reading(long sinceNanos) implements State {}
+
+    private record Replicating(Accept accept, Set<Process> awaited, long retryNanos) implements State {}
+
+    /** Its proposal is with the store. */
+    private record Writing() implements State {}
+
+    /** The record names a later configuration. */
+    private record Superseded() implements State {}
+
+    private final Configuration current;
+    private final int index;
+    private final Voter voter;
+    private final MemberLease lease;
+    private final Planner planner;
+    private final StoreRegister store;
+    private final Map<Long, Accept> accepted = new HashMap<>(); // the latest of each proposer; never iterated
+    private State state = new Idle(0);
+    private boolean hasNews = true;
+    private long lastBallot;
+    private long notBeforeNanos;
+    private long minoritySinceNanos = Long.MAX_VALUE;
+
+    StoreProposer(Configuration current, int index, Voter voter, MemberLease lease, Planner planner, StoreRegister store) {
+        this.current = current;
+        this.index = index;
+        this.voter = voter;
+        this.lease = lease;
+        this.planner = planner;
+        this.store = store;
+        lastBallot = index;
+    }
+
+    @Override
+    public void checkBy(long nanos) {
+        hasNews = true;
+        if (state instanceof Idle(long checkNanos) && nanos < checkNanos) state = new Idle(nanos);
+    }
+
+    @Override
+    public void onMessage(Address from, RingMessage.Consensus message, RingContext context) {
+        if (message instanceof Accept accept) onAccept(from, accept, context);
+        else if (message instanceof Accepted ack && state instanceof Replicating replicating)
+            if (ack.ballot() == replicating.accept.ballot()) replicating.awaited.removeIf(other -> other.id() == ack.voter());
+    }
+
+    private void onAccept(Address from, Accept accept, RingContext context) {
+        int proposer = (int) (accept.ballot() % Configuration.MAX_VOTERS);
+        if (proposer >= current.voters().size()) return;
+        accepted.merge(current.voters().get(proposer).id(), accept, (a, b) -> a.ballot() > b.ballot() ? a : b);
+        context.send(from, new Accepted(current.epoch(), accept.ballot(), self().id()));
+        store.giveWay(context.nowNanos());
+        notBeforeNanos = context.nowNanos() + lease.time().silenceNanos(); // by then it has succeeded, or is silent
+        if (state instanceof Waiting || state instanceof Reading) state = new Waiting(notBeforeNanos);
+    }
+
+    private Process self() {
+        return current.voters().get(index);
+    }
+
+    @Override
+    public void advance(RingContext context) {
+        long now = context.nowNanos();
+        if (!store.isOurs()) onSuperseded(context);
+        else if (state instanceof Superseded) state = new Idle(now); // the store has lost the record
+        if (state instanceof Idle(long checkNanos) && now >= checkNanos) check(now);
+        if (state instanceof Waiting(long untilNanos) && now >= untilNanos) endWait(now);
+        if (state instanceof Reading(long sinceNanos)) {
+            if (store.client.isCurrent() && (index == 0 || store.client.endedNanos() >= sinceNanos)) replicate(context);
+            else store.readAfter(sinceNanos);
+        }
+        if (state instanceof Replicating replicating) resendOrWrite(replicating, context);
+    }
+
+    private void onSuperseded(RingContext context) {
+        if (!(state instanceof Superseded)) CoverageProbe.VOTER_DEPOSED.hit();
+        state = new Superseded();
+        Accept chosen = accepted.remove(store.client.record().leader());
+        if (chosen == null || chosen.proposal().next().changes().epoch() != store.client.record().epoch()) return;
+        CoverageProbe.CONFIGURATION_LEARNED_FROM_STORE.hit();
+        chosen.proposal().announce(current, context);
+    }
+
+    private void check(long now) {
+        if (plan(now) == null) return;
+        // After a pause of its own, this node must first hear from the others.
+        int ahead = silent(now).isEmpty() && voter.firstExpiryNanos() > now ? 0 : 1;
+        for (int i = 0; i < index; i++) if (now < silentNanos(i)) ahead++;
+        state = new Waiting(Math.max(now, notBeforeNanos) + ahead * (STAGGER_NANOS + lease.roundTripNanos()));
+    }
+
+    private void endWait(long now) {
+        if (plan(now) != null) state = new Reading(now);
+    }
+
+    /** Returns the next configuration, or null. Then it has set the state in which to wait for a reason or its turn. */
+    private @Nullable Proposal plan(long now) {
+        Set<Long> silent = silent(now);
+        // In a partition the larger side should win, and its voters miss this node no later than it misses them.
+        minoritySinceNanos = 2 * silent.size() > current.voters().size() ? Math.min(minoritySinceNanos, now) : Long.MAX_VALUE;
+        if (now - minoritySinceNanos >= 0 && now - minoritySinceNanos < lease.time().silenceNanos() / 4) {
+            state = new Waiting(minoritySinceNanos + lease.time().silenceNanos() / 4);
+            return null;
+        }
+        long expiryNanos = voter.firstExpiryNanos();
+        boolean mustLead = store.isLeaderFailing();
+        if (hasNews || mustLead || expiryNanos <= now || !silent.isEmpty()) {
+            Set<Long> expired = new TreeSet<>(voter.expired(now));
+            expired.remove(self().id());
+            int inheritedMillis = voter.hasOutlastedInherited(now) ? 0 : current.inheritedMillis();
+            Configuration next = planner.planWithArbiter(self(), expired, Set.copyOf(voter.overdue(now)), silent, inheritedMillis);
+            if (next != null && (mustLead || planner.differs(next)))
+                return new Proposal(ConfigurationDelta.between(current, next.ledBy(self())), List.copyOf(expired));
+        }
+        hasNews = false;
+        long checkNanos = expiryNanos;
+        for (int i = 0; i < current.voters().size(); i++) checkNanos = Math.min(checkNanos, silentNanos(i));
+        state = new Idle(checkNanos > now ? checkNanos : now + MemberLease.RETRY_NANOS);
+        return null;
+    }
+
+    /** Returns when a voter has not answered this one's renewals, or has sent none of its own, for half a lease. */
+    private long silentNanos(int other) {
+        if (other == index) return Long.MAX_VALUE;
+        return Math.min(
+                lease.heardNanos(other) + lease.time().silenceNanos(),
+                voter.silentNanos(current.voters().get(other).id()));
+    }
+
+    private Set<Long> silent(long now) {
+        Set<Long> silent = new TreeSet<>();
+        for (int i = 0; i < current.voters().size(); i++)
+            if (now >= silentNanos(i)) silent.add(current.voters().get(i).id());
+        return silent;
+    }
+
+    private void replicate(RingContext context) {
+        Proposal proposal = plan(context.nowNanos());
+        if (proposal == null) return;
+        Set<Process> awaited = new LinkedHashSet<>(current.voters());
+        awaited.retainAll(proposal.next().applyTo(current).voters());
+        awaited.remove(self());
+        lastBallot += Configuration.MAX_VOTERS;
+        state = new Replicating(new Accept(current.epoch(), lastBallot, proposal), awaited, 0);
+    }
+
+    private void resendOrWrite(Replicating replicating, RingContext context) {
+        long now = context.nowNanos();
+        Proposal proposal = replicating.accept.proposal();
+        if (replicating.awaited.isEmpty() && voter.evict(proposal.evicted(), now)) {
+            state = new Writing();
+            store.write(proposal);
+        } else if (replicating.awaited.isEmpty() || replicating.awaited.stream().anyMatch(other -> silent(now).contains(other.id())))
+            state = new Idle(now);
+        else if (now >= replicating.retryNanos) {
+            for (Process other : replicating.awaited) context.send(other.name(), replicating.accept);
+            state = new Replicating(replicating.accept, replicating.awaited, now + MemberLease.RETRY_NANOS);
+        }
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        return switch (state) {
+            case Idle idle -> idle.checkNanos;
+            case Waiting waiting -> waiting.untilNanos;
+            case Replicating replicating -> replicating.retryNanos;
+            case Reading reading -> Long.MAX_VALUE;
+            case Writing writing -> Long.MAX_VALUE;
+            case Superseded superseded -> Long.MAX_VALUE;
+        };
+    }
+}

@@ -1,0 +1,249 @@
+package dev.grapevine.ring;
+
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.internal.Invariant;
+import dev.grapevine.ring.Configuration.Entry;
+import dev.grapevine.ring.Configuration.Process;
+import dev.grapevine.ring.RingMessage.Commit;
+import dev.grapevine.ring.RingMessage.Proposal;
+import dev.grapevine.ring.RingMessage.Renewal;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ring's configuration as a compare-and-set register in the arbiter's store (Vertical Paxos: Lamport, Malkhi and Zhou
+ * 2009). The model is {@code models/store.pml}.
+ *
+ * <p>The leader rewrites the record as a heartbeat, and grants no lease beyond the grace period of its last write. So
+ * anybody may start a new ring who has seen the record unchanged for that long. A member need not wait: it carries the
+ * entries on, and only its evictions wait.
+ */
+final class StoreRegister {
+    // The record's age is an outage that is already under way, so it should be small beside the grace period.
+    private static final long MAX_HEARTBEAT_NANOS = 1_000_000_000;
+    // What a single voter adds to the longest lease. A choice between a store's hiccups and the wait after a crash.
+    private static final int MIN_MARGIN_MILLIS = 4_000;
+    private static final int MEMBERS_PER_READ = 25; // the outsiders of a larger ring read less often
+
+    private sealed interface State {}
+
+    private record Idle() implements State {}
+
+    /**
+     * A write of the next configuration may take effect at any time, so this node proposes no other.
+     *
+     * @param replaces the one value that it may replace; null for any that belongs to the present configuration
+     */
+    private record Writing(Proposal proposal, Configuration next, @Nullable ArbiterRecord replaces) implements State {}
+
+    final ArbiterClient client = new ArbiterClient();
+    private final RingSettings settings;
+    private final MemberLease lease;
+    private State state = new Idle();
+    private Configuration configuration = Configuration.NONE;
+    private long process;
+    private int minGraceMillis; // of the configuration
+    private long heartbeatIntervalNanos;
+    private long heartbeatNanos; // when the next one is due
+    private long readNanos = Long.MAX_VALUE; // a read must end after this time, and so starts then
+    private long dueNanos;
+
+    StoreRegister(RingSettings settings, MemberLease lease) {
+        this.settings = settings;
+        this.lease = lease;
+    }
+
+    void onConfiguration(Configuration next, long self) {
+        configuration = next;
+        process = self;
+        state = new Idle();
+        minGraceMillis = minGraceMillis(next);
+        heartbeatIntervalNanos = next.entries().stream()
+                .mapToLong(entry -> entry.leaseTime().renewNanos())
+                .reduce(MAX_HEARTBEAT_NANOS, Math::min);
+    }
+
+    /** A single voter cannot tell an outage of the store from being cut off, so nobody need wait long for it. */
+    private int minGraceMillis(Configuration of) {
+        int millis = Math.max(of.longestLease().millis() + MIN_MARGIN_MILLIS, of.inheritedMillis());
+        return of.voters().size() > 1 ? Math.max(millis, settings.graceMillis()) : millis;
+    }
+
+    /** Leases must last from the start of one write to the end of the next, however slow the store is. */
+    private int graceMillis(Configuration of) {
+        int slowMillis = of.longestLease().millis() + MIN_MARGIN_MILLIS + (int) (2 * client.latencyNanos() / 1_000_000);
+        return Math.max(minGraceMillis(of), slowMillis);
+    }
+
+    /** Starts to write the successor of the present configuration. */
+    void write(Proposal proposal) {
+        start(proposal, null);
+    }
+
+    /** Starts to write the first configuration of a new ring. */
+    void takeOver(Configuration first, long nowNanos) {
+        Invariant.check(nowNanos >= expiryNanos(), "a takeover replaces only a record whose grace period has passed");
+        Invariant.check(first.epoch() > client.record().epoch(), "a takeover starts above the record's epoch");
+        start(new Proposal(ConfigurationDelta.of(first), List.of()), client.record());
+    }
+
+    private void start(Proposal proposal, @Nullable ArbiterRecord replaces) {
+        if (!isWriting()) state = new Writing(proposal, proposal.next().applyTo(configuration), replaces);
+    }
+
+    /** @param isOutside whether this node wants an entry or a lease, and has none */
+    void advance(boolean isOutside, boolean isLeased, RingMembers members, RingContext context) {
+        long now = context.nowNanos();
+        if (state instanceof Writing writing) checkOutcome(writing, context);
+        long replaceNanos = isLeased && configuration.hasArbiter() && !votes() ? replaceVoters(context) : Long.MAX_VALUE;
+        if (client.isCurrent() && client.endedNanos() >= readNanos) readNanos = Long.MAX_VALUE;
+        boolean leads = configuration.hasArbiter() && configuration.leader() == process && isOurs();
+        long callNanos = isWriting() || isOutside && client.isAbsent()
+                ? 0
+                : Math.min(readNanos, leads ? heartbeatNanos : nextPollNanos(isOutside, members));
+        if (callNanos == Long.MAX_VALUE) client.forgetFailure();
+        if (now >= Math.max(callNanos, client.readyNanos())) call(leads, context);
+        dueNanos = Math.min(replaceNanos, Math.max(callNanos, client.readyNanos()));
+    }
+
+    private boolean votes() {
+        return configuration.voterIndex(process) >= 0;
+    }
+
+    /** Voters read only to report an arbiter that they cannot reach before they need it. */
+    private long nextPollNanos(boolean isOutside, RingMembers members) {
+        boolean isUnknown = !configuration.hasArbiter() && id() == Attributes.UNKNOWN_ARBITER;
+        if (!isOutside && !isUnknown) return votes() ? client.endedNanos() + lease.time().durationNanos() : Long.MAX_VALUE;
+        if (client.endedNanos() < 0 || client.isAbsent()) return 0;
+        boolean isJoining = id() == configuration.arbiter() && !mayJoin();
+        long intervalNanos = isJoining ? MemberLease.RETRY_NANOS : MAX_HEARTBEAT_NANOS;
+        return client.endedNanos() + intervalNanos * (1 + members.live().size() / MEMBERS_PER_READ);
+    }
+
+    private void call(boolean leads, RingContext context) {
+        long nonce = context.random().nextLong();
+        if (!client.isCurrent()) client.read(context);
+        else if (state instanceof Writing(Proposal proposal, Configuration next, ArbiterRecord replaces)) {
+            // The present configuration grants leases until its voters learn of this write, so its grace period holds.
+            int grace = Math.max(graceMillis(next), replaces == null ? client.record().graceMillis() : 0);
+            client.write(
+                    new ArbiterRecord(next.arbiter(), next.epoch(), process, next.entries().isEmpty() ? 0 : grace, nonce),
+                    context);
+        } else if (leads) {
+            heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
+            client.write(
+                    new ArbiterRecord(configuration.arbiter(), configuration.epoch(), process, graceMillis(configuration), nonce),
+                    context);
+        } else if (client.isAbsent()) {
+            // It may have been deleted under a running ring, whose leader rewrites it within a lease.
+            int id = context.random().nextInt(Attributes.MIN_ARBITER, Attributes.MAX_ARBITER);
+            client.write(new ArbiterRecord(id, 0, 0, lease.time().millis(), nonce), context);
+        } else client.read(context);
+    }
+
+    private void checkOutcome(Writing writing, RingContext context) {
+        ArbiterRecord record = client.record();
+        boolean isChosen = record.epoch() == writing.next.epoch() && record.leader() == process;
+        if (!isChosen && (writing.replaces == null ? isOurs() : record.equals(writing.replaces))) return;
+        state = new Idle();
+        if (!isChosen) return;
+        heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
+        if (writing.replaces == null || writing.proposal.next().isWhole()) writing.proposal.announce(configuration, context);
+        else
+            for (Entry entry : writing.next.entries()) // their leases are about to end
+                context.send(entry.name(), new Commit(List.of(writing.proposal.next())));
+    }
+
+    /**
+     * Keeps the lease of a member without a vote when all voters are silent and the heartbeat is missing. They may only
+     * be cut off, so the next configuration inherits their grace period. Returns when to look again.
+     */
+    private long replaceVoters(RingContext context) {
+        long now = context.nowNanos();
+        long silentNanos = lease.lastHeardNanos() + lease.time().silenceNanos();
+        if (now < silentNanos) return silentNanos;
+        if (!client.isCurrent() || client.endedNanos() < silentNanos) readAfter(silentNanos);
+        else if (client.record().epoch() == configuration.epoch() && isOurs() && !isWriting()) {
+            long missedNanos = client.firstSeenNanos() + heartbeatIntervalNanos * 9 / 8;
+            if (now < missedNanos) return missedNanos;
+            CoverageProbe.VOTERS_REPLACED.hit();
+            Configuration next = configuration.inheritedBy(
+                    new Process(context.selfName(), process), client.record().graceMillis(), context.epochStep());
+            start(new Proposal(ConfigurationDelta.between(configuration, next), List.of()), client.record());
+        }
+        return Long.MAX_VALUE;
+    }
+
+    /** Asks for a copy of the record that is no older than this time. */
+    void readAfter(long nanos) {
+        readNanos = readNanos == Long.MAX_VALUE ? nanos : Math.max(readNanos, nanos);
+    }
+
+    /** Holds back the heartbeat, which would make another voter's write fail, for a failed write, a read and a write. */
+    void giveWay(long nowNanos) {
+        heartbeatNanos = Math.max(heartbeatNanos, nowNanos + MemberLease.RETRY_NANOS + 3 * client.latencyNanos());
+    }
+
+    /** Returns whether the present voters may replace the record, as far as this node knows. */
+    boolean isOurs() {
+        return client.record().belongsTo(configuration);
+    }
+
+    boolean isWriting() {
+        return state instanceof Writing;
+    }
+
+    boolean works() {
+        return client.isCurrent() && client.failure() == null;
+    }
+
+    int id() {
+        return client.record().id();
+    }
+
+    /** Returns whether the configuration is kept by this node's arbiter, or by none. */
+    boolean mayJoin() {
+        return !configuration.hasArbiter() || client.hasSeenWrites(configuration.arbiter());
+    }
+
+    /** Returns whether the record covers every ring that this node knows of, so that nothing else bears on a takeover. */
+    boolean decides() {
+        return client.record().epoch() >= Math.max(1, configuration.epoch())
+                && (configuration.epoch() == 0 || configuration.arbiter() == id());
+    }
+
+    /** Returns when the leases have ended that the record allows, if it does not change. */
+    long expiryNanos() {
+        return client.isCurrent() && !client.isAbsent()
+                ? client.firstSeenNanos() + LeaseTime.withDrift(client.record().graceNanos())
+                : Long.MAX_VALUE;
+    }
+
+    /** Returns why this node cannot take over now; null if it can. */
+    @Nullable
+    Obstacle obstacle(long nowNanos) {
+        if (!client.isCurrent() && client.failure() instanceof String failure) return new Obstacle.ArbiterFails(failure);
+        if (nowNanos >= expiryNanos()) return null;
+        boolean isLive = client.hasSeenWrites(id()) && client.endedNanos() - client.firstSeenNanos() < 2 * MAX_HEARTBEAT_NANOS;
+        return isLive ? Obstacle.Plain.RUNS_ELSEWHERE : Obstacle.Plain.GRACE_PERIOD;
+    }
+
+    /** Returns for how long this voter may grant leases. The leader's limit binds all, since a lease takes all voters. */
+    int authorityMillis(RingContext context) {
+        if (!configuration.hasArbiter() || configuration.leader() != process) return Renewal.UNLIMITED;
+        Deadline until = client.authority();
+        if (context.hasPassed(until)) return 0;
+        return (int) Math.min(
+                (until.nanos() - context.nowNanos()) / 1_000_000,
+                until.epochMillis() - context.node().epochMillis());
+    }
+
+    /** Returns whether the leader has used up half of its grace period, so that another voter should lead. */
+    boolean isLeaderFailing() {
+        return configuration.leader() != process && lease.leaderAuthorityMillis() < minGraceMillis / 2;
+    }
+
+    long nextDeadlineNanos() {
+        return dueNanos;
+    }
+}
