@@ -18,6 +18,11 @@ final class MemberLease {
     /** A renewal in flight. */
     private record Round(int number, Deadline sent) {}
 
+    /** The last {@link Renewal#maxMillis} of the first voter, from when this node asked. */
+    record Authority(long askedNanos, long untilNanos) {
+        static final Authority UNKNOWN = new Authority(Long.MIN_VALUE, Long.MAX_VALUE);
+    }
+
     private final ArrayDeque<Round> rounds = new ArrayDeque<>();
     private final LeaseTime time;
     private int nextRound;
@@ -27,7 +32,7 @@ final class MemberLease {
     private long[] heardNanos = {}; // by voter
     private long[] roundTripNanos = {}; // by voter: the last one measured
     private long votersChangedNanos;
-    private int leaderAuthorityMillis = Integer.MAX_VALUE;
+    private Authority leader = Authority.UNKNOWN;
     private Deadline until = Deadline.PAST;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
@@ -48,7 +53,7 @@ final class MemberLease {
         granted = new Deadline[next.voters().size()];
         usable = new Deadline[granted.length];
         votersChangedNanos = nowNanos;
-        leaderAuthorityMillis = Integer.MAX_VALUE;
+        leader = Authority.UNKNOWN;
         heardNanos = new long[granted.length];
         roundTripNanos = new long[granted.length];
         Arrays.fill(roundTripNanos, roundTripBefore);
@@ -92,7 +97,8 @@ final class MemberLease {
         if (index < 0 || sent.equals(Deadline.PAST)) return;
         heardNanos[index] = nowNanos;
         roundTripNanos[index] = nowNanos - sent.nanos();
-        if (index == 0 && renewal.epoch() == configuration.epoch()) leaderAuthorityMillis = renewal.maxMillis();
+        if (index == 0 && renewal.epoch() == configuration.epoch()) 
+            leader = new Authority(sent.nanos(), sent.nanos() + renewal.maxMillis() * 1_000_000L);
         if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
         onGrant(index, sent, renewal.maxMillis());
         extend();
@@ -174,9 +180,8 @@ final class MemberLease {
         return last;
     }
 
-    /** Returns the last {@link Renewal#maxMillis} of the first voter. */
-    int leaderAuthorityMillis() {
-        return leaderAuthorityMillis;
+    Authority leaderAuthority() {
+        return leader;
     }
 
     boolean isReachable(int index, long nowNanos) {

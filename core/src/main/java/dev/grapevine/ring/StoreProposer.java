@@ -135,7 +135,7 @@ final class StoreProposer implements Proposer {
             return null;
         }
         long expiryNanos = voter.firstExpiryNanos();
-        boolean mustLead = store.isLeaderFailing();
+        boolean mustLead = store.isLeaderFailing(now);
         if (hasNews || mustLead || expiryNanos <= now || !silent.isEmpty()) {
             Set<Long> expired = new TreeSet<>(voter.expired(now));
             expired.remove(self().id());

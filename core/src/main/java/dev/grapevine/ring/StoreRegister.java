@@ -208,7 +208,11 @@ final class StoreRegister {
 
     /** Returns whether the record covers every ring that this node knows of, so that nothing else bears on a takeover. */
     boolean decides() {
-        return client.record().epoch() >= Math.max(1, configuration.epoch())
+        // A leader that may run for longer than the record allows writes elsewhere, and this store is a copy.
+        boolean isCopy = client.record().epoch() == configuration.epoch()
+                && lease.leaderAuthority().askedNanos() >= client.firstSeenNanos()
+                && lease.leaderAuthority().untilNanos() > expiryNanos();
+        return !isCopy && client.record().epoch() >= Math.max(1, configuration.epoch())
                 && (configuration.epoch() == 0 || configuration.arbiter() == id());
     }
 
@@ -239,8 +243,8 @@ final class StoreRegister {
     }
 
     /** Returns whether the leader has used up half of its grace period, so that another voter should lead. */
-    boolean isLeaderFailing() {
-        return configuration.leader() != process && lease.leaderAuthorityMillis() < minGraceMillis / 2;
+    boolean isLeaderFailing(long nowNanos) {
+        return configuration.leader() != process && lease.leaderAuthority().untilNanos() - nowNanos < minGraceMillis * 500_000L;
     }
 
     long nextDeadlineNanos() {
