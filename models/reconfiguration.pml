@@ -196,7 +196,9 @@ inline choose() {
 
 inline anotherTakes(theirToken) {
     if
-    :: theirToken > othersToken -> printf("another member takes the key with token %d\n", theirToken); othersToken = theirToken
+    :: theirToken > othersToken ->
+        printf("another member takes the key with token %d\n", theirToken);
+        othersToken = theirToken
     :: else
     fi
 }
@@ -216,12 +218,13 @@ inline takeKey() {
         anotherTakes(latest);
         assert(!(REACH_EVICTION_BY_NEW_VOTERS && has(evictions, latest) && at[latest - 1].votersEpoch > 1))
     /* Rule 4, as in Handoff.available: the release is in the configuration... */
-    :: hasEntry(latest) && current.rivalSince > 0 && (current.released >= current.rivalSince || WITHOUT_WAITING_FOR_RELEASE) ->
+    :: hasEntry(latest) && current.rivalSince > 0
+        && (current.released >= current.rivalSince || WITHOUT_WAITING_FOR_RELEASE) ->
         anotherTakes(latest);
         assert(!REACH_HAND_OFF)
     :: else
     fi;
-    if /* ...or the holder has told the rival that it is only busy with other keys, which holds while the rival stays. */
+    if /* ...or the holder has told the rival that it is only busy with other keys. That holds while it stays. */
     :: hasEntry(epoch) && at[epoch].rivalSince > 0 && key == Idle ->
         e = (current.rivalSince == at[epoch].rivalSince -> latest : epoch);
         anotherTakes(e)
@@ -242,7 +245,10 @@ end:
         :: renewWith(1)
         :: renewWith(2)
         :: renewWith(3)
-        :: epoch < latest -> select (e : epoch + 1 .. latest); printf("the holder learns epoch %d\n", e); d_step { learn(e) }
+        :: epoch < latest ->
+            select (e : epoch + 1 .. latest);
+            printf("the holder learns epoch %d\n", e);
+            d_step { learn(e) }
         :: key == Releasing -> printf("the holder's listeners return\n"); key = Idle; token = 0
         :: latest <= CHANGES -> choose()
         fi;

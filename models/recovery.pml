@@ -15,9 +15,9 @@
  * - Any message may be lost, or delayed for any time. Where one can only help a recovery or a lease along, it arrives
  *   at once, since that is the dangerous case.
  * - The wall clocks are right. If they are not, the members have disks, and recoveries do not overlap.
- * - A coordinator has heard of the newcomer once that has started, and nobody is forced to leave. Otherwise four members
- *   can make two rings, which is the "second cold start" of limitations.md. The start TwoVoters does without that
- *   assumption: a ring has two voters, which keep their memory, and each recovery has heard of one other member.
+ * - A coordinator has heard of the newcomer once that has started, and nobody is forced to leave. Otherwise four
+ *   members can make two rings, which is the "second cold start" of limitations.md. The start TwoVoters does without
+ *   that: a ring has two voters, which keep their memory, and each recovery has heard of one other member.
  * - A member that has given its vote to a recovery serves no older ring while that recovery lasts.
  * The first poll only keeps a recovery from disturbing a ring that runs. Here it may always succeed, so safety does not
  * rest on it. The coordinator is any member, and one that has crashed takes no steps.
@@ -100,7 +100,8 @@ inline giveVote(r, member) {
     fi;
     ring[r].votes = ring[r].votes | bit(member);
     ring[r].hasNewId = !WITHOUT_POLLING_AFTER_LATECOMERS;
-    ring[r].confirmed = (ring[r].hasNewId && !WITHOUT_CONFIRMING -> 0 : ring[r].confirmed); /* no use before the next round */
+    /* Then another round follows, so there is no use in remembering this one. */
+    ring[r].confirmed = (ring[r].hasNewId && !WITHOUT_CONFIRMING -> 0 : ring[r].confirmed);
     outlasted = (r == 1 -> outlasted | running & bit(member) : outlasted)
 }
 
@@ -179,7 +180,8 @@ inline coordinate(r) {
         startRound(r)
     :: d_step { ring[r].phase == CollectingVotes && mayRecover(ring[r].votes, hasNewcomer) -> startWaiting(r) }
     :: d_step { ring[r].phase == Waiting -> endWaiting(r) }
-    :: d_step { ring[r].phase == CollectingVotes && ring[r].hasNewId -> printf("recovery %d polls again\n", r); startRound(r) }
+    :: d_step { ring[r].phase == CollectingVotes && ring[r].hasNewId ->
+            printf("recovery %d polls again\n", r); startRound(r) }
     :: d_step { ring[r].phase == CollectingVotes && mayCommit(r) -> commit(r) }
     fi
 }
