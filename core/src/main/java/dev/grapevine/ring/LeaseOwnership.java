@@ -83,7 +83,7 @@ final class LeaseOwnership implements OwnershipStrategy {
         this.settings = settings;
         this.holdings = holdings;
         time = settings.leaseTime();
-        voter = new Voter(context.random().nextLong(), 0);
+        voter = new Voter(context.random().nextLong());
         lease = new MemberLease(time, context.random().nextInt());
         holder = new LeaseHolder(holdings, lease, context.limits());
         renewals = new Renewals(lease, holder);
@@ -251,7 +251,7 @@ final class LeaseOwnership implements OwnershipStrategy {
             leasesEndNanos = configuration.epoch() == 0
                     ? time.promiseNanos()
                     : now + time.max(configuration.longestLease()).promiseNanos();
-            voter = new Voter(context.random().nextLong(), leasesEndNanos);
+            voter = new Voter(context.random().nextLong());
             takeRoles(context);
         }
         Invariant.check(role == null && !holder.hasEntry(), "a member of a recovery has neither a vote nor an entry");

@@ -47,9 +47,15 @@ final class QuorumRecovery {
 
     private record Polling(Round round) implements State {}
 
-    private record CollectingVotes(Round round) implements State {}
+    /** @param previous the processes that have replied in the round before */
+    private record CollectingVotes(Round round, Votes waited, Set<Long> previous) implements State {}
 
-    private record Waiting(long epoch, long untilNanos) implements State {}
+    private record Waiting(long epoch, long untilNanos, Votes votes) implements State {}
+
+    /** The processes that had given up their votes when a wait began, and the member list at that time. */
+    private record Votes(Set<Long> processes, RingMembers members) {
+        static final Votes NONE = new Votes(Set.of(), RingMembers.NONE);
+    }
 
     private record Round(Poll poll, Set<String> asked, Map<String, PollReply> replies, long timeoutNanos) {}
 
@@ -144,12 +150,12 @@ final class QuorumRecovery {
             case Polling(Round round) -> {
                 if (hasEnded(round, context)) endPoll(round, members, context);
             }
-            case CollectingVotes(Round round) -> {
-                if (hasEnded(round, context)) endVote(round, members, context);
+            case CollectingVotes collecting -> {
+                if (hasEnded(collecting.round, context)) endVote(collecting, members, context);
             }
-            case Waiting(long epoch, long untilNanos) -> {
+            case Waiting(long epoch, long untilNanos, Votes votes) -> {
                 if (now < untilNanos) dueNanos = Math.min(dueNanos, untilNanos);
-                else state = new CollectingVotes(start(epoch, participants(members), context));
+                else state = new CollectingVotes(start(epoch, participants(members), context), votes, votes.processes);
             }
         }
     }
@@ -228,27 +234,43 @@ final class QuorumRecovery {
         if (!suffice(round.replies.values(), members, context)) return;
         long highestToken = store == null ? 0 : store.client.record().epoch();
         for (PollReply reply : round.replies.values()) highestToken = Math.max(highestToken, reply.highestToken());
-        // The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts.
-        long epoch = Math.max(highestToken + EPOCH_MARGIN, context.node().epochMillis() * EPOCHS_PER_MILLI)
-                + context.random().nextLong(EPOCHS_PER_MILLI);
+        long epoch = epochFrom(highestToken + EPOCH_MARGIN, context);
         if (storeDecides()) commit(epoch, round.replies, context);
-        else state = new CollectingVotes(start(epoch, round.replies.keySet(), context));
+        else state = new CollectingVotes(start(epoch, round.replies.keySet(), context), Votes.NONE, Set.of());
     }
 
-    /** Members that came late are in the first configuration too, or it might stop at the first crash. */
-    private void endVote(Round round, RingMembers members, RingContext context) {
+    /** The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts. */
+    private static long epochFrom(long lowest, RingContext context) {
+        return Math.max(lowest, context.node().epochMillis() * EPOCHS_PER_MILLI)
+                + context.random().nextLong(EPOCHS_PER_MILLI);
+    }
+
+    /**
+     * Members that came during the wait are in the first configuration too, or it might stop at the first crash. They may
+     * come from a ring that another recovery has made meanwhile. There is none if those that have waited still suffice, under
+     * the same ids, in a round that began after the latecomers had replied.
+     */
+    private void endVote(CollectingVotes collecting, RingMembers members, RingContext context) {
         reset();
-        Collection<PollReply> replies = round.replies.values();
-        if (storeDecides() || !suffice(replies, members, context)) return;
-        List<PollReply> ready = replies.stream().filter(reply -> reply.waitMillis() == 0).toList();
-        if (suffice(ready, members, context)) {
-            if (ready.size() < replies.size()) CoverageProbe.RECOVERY_JOINED_LATE.hit();
-            commit(round.poll.nextEpoch(), round.replies, context);
-        } else {
-            int waitMillis = replies.stream().mapToInt(PollReply::waitMillis).max().orElseThrow();
-            state = new Waiting(round.poll.nextEpoch(), context.nowNanos() + waitMillis * MS);
-            dueNanos = Math.min(dueNanos, context.nowNanos() + waitMillis * MS);
+        Map<String, PollReply> replies = collecting.round.replies;
+        if (storeDecides() || !suffice(replies.values(), members, context)) return;
+        long epoch = collecting.round.poll.nextEpoch();
+        Set<Long> processes = new TreeSet<>();
+        List<PollReply> confirmed = new ArrayList<>();
+        int waitMillis = 0;
+        for (PollReply reply : replies.values()) {
+            processes.add(reply.process().id());
+            if (collecting.waited.processes.contains(reply.process().id())) confirmed.add(reply);
+            waitMillis = Math.max(waitMillis, reply.waitMillis());
         }
+        if (!suffice(confirmed, collecting.waited.members, context)) {
+            long untilNanos = context.nowNanos() + waitMillis * MS;
+            state = new Waiting(epoch, untilNanos, new Votes(processes, members));
+            dueNanos = Math.min(dueNanos, untilNanos);
+        } else if (!collecting.previous.containsAll(processes)) {
+            CoverageProbe.RECOVERY_JOINED_LATE.hit();
+            state = new CollectingVotes(start(epoch, replies.keySet(), context), collecting.waited, processes);
+        } else commit(epochFrom(epoch, context), replies, context); // a later recovery may have come and gone
     }
 
     private void commit(long epoch, Map<String, PollReply> replies, RingContext context) {

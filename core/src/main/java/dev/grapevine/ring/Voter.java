@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Voter {
     final long id;
-    private final long firstGrantNanos;
     private Configuration configuration = Configuration.NONE;
     private Map<Long, Long> grantedNanos = Map.of(); // by process, for every entry: the last grant
     private final Map<Long, LeaseTime> leaseTimes = new HashMap<>(); // by process; never iterated
@@ -44,9 +43,7 @@ final class Voter {
     private final Set<Long> evicting = new HashSet<>(); // never iterated
     private boolean isUndecided;
 
-    /** @param firstGrantNanos until then, leases may last that it has granted under an earlier id */
-    Voter(long id, long firstGrantNanos) {
-        this.firstGrantNanos = firstGrantNanos;
+    Voter(long id) {
         this.id = id;
     }
 
@@ -73,7 +70,6 @@ final class Voter {
         boolean votersMayChange =
                 acceptedBallot > 0 && accepted.next().changes().votersEpoch() != configuration.votersEpoch();
         if (votersMayChange || evicting.contains(process) || !hasEntry(process)) return false;
-        if (nowNanos < firstGrantNanos && !configuration.hasArbiter()) return false;
         assert !accepted.evicted().contains(process)
                 : "a voter grants nothing to a process whose eviction it has accepted";
         Invariant.check(acceptedBallot == 0 || isUndecided, "a voter knows that what it has accepted may be chosen");

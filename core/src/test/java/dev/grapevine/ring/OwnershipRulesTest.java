@@ -61,7 +61,7 @@ class OwnershipRulesTest {
 
     @Test
     void aRepeatedPrepareGetsItsPromiseAgain() {
-        Voter voter = new Voter(1, 0);
+        Voter voter = new Voter(1);
         voter.onConfiguration(
                 new Configuration(1, 1, 1, 1, List.of(new Process("a", 1)), "", List.of(), Attributes.NO_ARBITER, 0), 1, 0);
         voter.onPrepare(new RingMessage.Prepare(1, 7), 0);

@@ -26,7 +26,7 @@ class PaxosProposerTest {
                 .toList();
         var voters = entries.stream().limit(3).map(Entry::process).toList();
         var configuration = new Configuration(1, 1, 1, 3, voters, "", entries, Attributes.NO_ARBITER, 0);
-        Voter voter = new Voter(101, 0);
+        Voter voter = new Voter(101);
         voter.onConfiguration(configuration, 1, 0);
         context.nowNanos = LeaseTime.DEFAULT.promiseNanos();
         MemberLease lease = new MemberLease(LeaseTime.DEFAULT, 1);

@@ -7,6 +7,9 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.ring.Configuration.Process;
+import dev.grapevine.ring.RingMessage.Commit;
+import dev.grapevine.ring.RingMessage.Poll;
+import dev.grapevine.ring.RingMessage.PollReply;
 import dev.grapevine.swim.Members;
 import java.util.List;
 import java.util.Set;
@@ -44,7 +47,7 @@ class QuorumRecoveryTest {
     private boolean startsAPoll() {
         context.sent.clear();
         for (int i = 0; i < 2; i++) advanceOneSecond();
-        boolean polls = context.sent.stream().anyMatch(RingMessage.Poll.class::isInstance);
+        boolean polls = context.sent.stream().anyMatch(Poll.class::isInstance);
         obstacle = recovery.obstacle();
         assertThat(obstacle == null).as("%s", obstacle).isEqualTo(polls);
         recovery.stop();
@@ -54,6 +57,83 @@ class QuorumRecoveryTest {
     private void report(Kind kind, Status status, int id) {
         Evidence evidence = new Evidence(0, status, 0, "n" + id, List.of(), List.of(), 0, null, 0, "");
         recovery.departures.onMemberChanged(new MemberChanged(kind, Members.member(id, 1000, 0, status), null, evidence));
+    }
+
+    /** Waits for the next poll, and lets the processes reply. Process 13 is the successor of process 3, and so on. */
+    private void reply(int waitMillis, int... processes) {
+        for (int i = 0; i < 10 && context.sent(Poll.class).isEmpty(); i++) advanceOneSecond();
+        Poll poll = context.sent(Poll.class).getLast();
+        for (int id : processes) {
+            Process process = new Process("n" + id % 10, id);
+            recovery.onReply(new PollReply(poll.id(), process, 1, FixedContext.ATTRIBUTES, 0, 0, waitMillis), context);
+        }
+    }
+
+    private void endRound() {
+        context.sent.clear();
+        context.nowNanos += SECOND;
+        advanceOneSecond();
+    }
+
+    private void round(int waitMillis, int... processes) {
+        reply(waitMillis, processes);
+        endRound();
+    }
+
+    private void collectVotesOfTwo() {
+        setPresent(1, 2);
+        round(0, 1, 2);
+        round(4_400, 1, 2);
+    }
+
+    private Configuration committed() {
+        List<Commit> commits = context.sent(Commit.class);
+        return commits.isEmpty()
+                ? Configuration.NONE
+                : commits.getFirst().deltas().getFirst().changes();
+    }
+
+    /** Member 2 may have gone on to another recovery, which has made a ring with an earlier process of member 3. */
+    @Test
+    void aLatecomerReplacesNoMemberThatHasWaited() {
+        collectVotesOfTwo();
+        setPresent(1, 2, 3);
+        round(0, 1, 3);
+        assertThat(committed()).isEqualTo(Configuration.NONE);
+        round(0, 1, 3);
+        assertThat(committed().voters()).extracting(Process::id).containsExactlyInAnyOrder(1L, 3L);
+    }
+
+    @Test
+    void theMembersThatHaveWaitedReplyAgainAfterALatecomer() {
+        collectVotesOfTwo();
+        setPresent(1, 2, 3);
+        round(0, 1, 2, 3);
+        assertThat(committed()).isEqualTo(Configuration.NONE);
+        round(0, 1, 2, 13);
+        assertThat(committed()).isEqualTo(Configuration.NONE);
+        round(0, 1, 2, 13);
+        assertThat(committed().voters()).extracting(Process::id).containsExactlyInAnyOrder(1L, 2L, 13L);
+    }
+
+    @Test
+    void membersThatKeepArrivingDoNotDelayAColdStart() {
+        collectVotesOfTwo();
+        setPresent(1, 2, 3, 4);
+        for (int i = 0; i < 2; i++) {
+            reply(0, 1, 2);
+            round(4_400, 3, 4);
+        }
+        assertThat(committed().entries()).hasSize(4);
+    }
+
+    /** A recovery that began later may have made a ring meanwhile, whose members have restarted and forgotten it. */
+    @Test
+    void theFirstEpochIsAtLeastTheTimeOfTheCommit() {
+        context.nowNanos = 1_000 * SECOND;
+        collectVotesOfTwo();
+        round(0, 1, 2);
+        assertThat(committed().epoch()).isGreaterThanOrEqualTo(context.epochMillis() * 1_000);
     }
 
     @Test

@@ -20,7 +20,7 @@ class VoterTest {
     private static final Process B = new Process("b", 2);
     private static final Process C = new Process("c", 3);
 
-    private final Voter voter = new Voter(A.id(), 0);
+    private final Voter voter = new Voter(A.id());
 
     private static Configuration configuration(long epoch, long votersEpoch, List<Process> voters, Process... members) {
         List<Entry> entries = List.of(members).stream()

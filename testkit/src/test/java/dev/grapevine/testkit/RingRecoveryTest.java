@@ -1,5 +1,6 @@
 package dev.grapevine.testkit;
 
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -187,5 +188,27 @@ class RingRecoveryTest {
                 () -> monitor.ring(1).unavailableReason().isEmpty());
         cluster.crash(1);
         monitor.awaitOwners(RECOVERY);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void aMemberThatArrivesInTheLastMomentOfAColdStartVotesToo(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
+        monitor.runFor(ofMillis(4_300));
+        assertThat(monitor.noneOwned()).isTrue();
+        cluster.add();
+        cluster.eventually("the ring starts", RECOVERY, () -> !monitor.noneOwned());
+        cluster.crash(1);
+        monitor.awaitOwners(RECOVERY);
+    }
+
+    /** As one of two voters, it would keep the other from recovering the ring with a third member. */
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void aMemberThatDiesDuringAColdStartGetsNoVote(SimulatedCluster cluster) {
+        OwnershipMonitor monitor = new OwnershipMonitor(cluster, 3);
+        monitor.runFor(ofSeconds(3));
+        cluster.powerOff(1);
+        monitor.runFor(ofSeconds(3));
+        cluster.add();
+        monitor.awaitOwners(COLD_START_TIMEOUT.plus(RECOVERY)); // one of its seeds is silent
     }
 }
