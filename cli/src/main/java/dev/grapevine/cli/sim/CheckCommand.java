@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
             "  # A year of rollouts, crashes and zone outages on Kubernetes",
             "  grapevine sim check --only pod-life --nodes 3 --faults 200 --seeds 1",
             "  # What a known fault looks like",
-            "  grapevine sim check --find idle-peer-costs-lease --only locks,arbiter,crash,pause",
+            "  grapevine sim check --find abandoned-future-keeps-lock --only locks,abandoned-futures,pause",
             "  # One history again, with all its events",
             "  grapevine sim check --replay 'seed=7 members=2 locks arbiter crash(20,30,1)' --list"
         })

@@ -33,9 +33,9 @@ class CheckCommandTest {
     void aFailureHasATimelineAndItsCommand(@TempDir Path folder) {
         Path report = folder.resolve("check.html");
 
-        assertThat(check(1, "--replay", "seed=1 members=2 locks arbiter pause(20,20,1)", "--report", report.toString()))
-                .contains("others-cost-no-lease is violated", "is paused", "--replay 'seed=1 members=2");
-        assertThat(report).content().contains("others-cost-no-lease");
+        assertThat(check(1, "--replay", "seed=1 members=2 locks abandoned-futures(20,20,1)", "--report", report.toString()))
+                .contains("free-lock-is-granted is violated", "futures", "--replay 'seed=1 members=2");
+        assertThat(report).content().contains("free-lock-is-granted");
     }
 
     @ParameterizedTest(name = "{0}")

@@ -96,7 +96,7 @@ public enum FaultKind {
     /** Returns the seconds that this fault is added to its length, since it would not show sooner. */
     double incubation() {
         return switch (this) {
-            case SLOW_ARBITER -> 75;
+            case SLOW_ARBITER -> 90;
             case STUCK_PODS, SMALL_HEAP -> 90;
             case PARTITION_WITH_CHURN, PARTITION_FROM_ARBITER -> 35;
             case BAD_ROLLOUT -> 15;

@@ -116,7 +116,9 @@ enum Focus {
             case STAGGERED_START -> this == START ? 0.6 : 0.15;
             case REORDERING -> hasLeases ? 0.08 : 0.25;
             case ADDRESS_REUSE -> 0.15;
-            case BYSTANDERS, CUSTOM_TIMES, CUSTOM_GOSSIP, ARBITER_REQUIRED -> 0.1;
+            case BYSTANDERS, CUSTOM_TIMES, CUSTOM_GOSSIP -> 0.1;
+            case SHORT_GRACE_PERIOD -> 0.6;
+            case NO_RING_SIZE -> 0.4;
             case ENDLESS_LOAD -> hasLeases ? 0.03 : 0.12;
             case IPV6, TLS, ENCRYPTION_KEY, DISCONNECTED_PAIR -> this == MESSAGES ? 0.2 : 0.04;
             case TCP_ONLY, UDP_DROPPED, SMALL_MTU, SIDECARS, PORT_MAPPINGS, BURSTS, TCP_DROPPED, TCP_REJECTED ->

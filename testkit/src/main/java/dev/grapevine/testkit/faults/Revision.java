@@ -23,7 +23,7 @@ record Revision(int number, RingOptions ringOptions, boolean hasArbiter, Defect 
     }
 
     Revision with(Defect other) {
-        int size = ringOptions.expectedMembers().orElseThrow();
+        int size = ringOptions.expectedMembers().orElse(3);
         return new Revision(
                 number, other == Defect.WRONG_RING_SIZE ? resized(10 * size) : ringOptions, hasArbiter, other);
     }

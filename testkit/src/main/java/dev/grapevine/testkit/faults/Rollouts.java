@@ -34,7 +34,7 @@ final class Rollouts {
             case 0 -> old.ringOptions().withLeaseTime(Duration.ofSeconds(fault.pick(List.of(2, 3, 5))));
             case 1 ->
                 old.resized(
-                        Math.max(1, old.ringOptions().expectedMembers().orElseThrow() + fault.pick(List.of(-1, 1, 2))));
+                        Math.max(1, old.ringOptions().expectedMembers().orElse(3) + fault.pick(List.of(-1, 1, 2))));
             default -> old.ringOptions();
         };
         change(fault, old.next(options, false), "a rollout changes the application's settings, to " + options);

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /** Faults of what a node depends on: the arbiter, the seed provider, its disk and its certificate. */
 final class ServiceFaults {
-    /** A write is followed by a read, and both together stay below the timeout of ten seconds. */
-    private static final double MAX_CALL_SECONDS = 4.5;
+    /** Just below the timeout of ten seconds. */
+    private static final double MAX_CALL_SECONDS = 9.9;
 
     private static final List<RemoteService.Mode> FAILURES = List.of(
             RemoteService.Mode.REFUSES,
@@ -25,7 +25,7 @@ final class ServiceFaults {
     private ServiceFaults() {}
 
     static void slowArbiter(Injection fault) {
-        double write = MAX_CALL_SECONDS * Math.sqrt(fault.random.nextDouble()); // mostly seconds
+        double write = fault.random.nextDouble(MAX_CALL_SECONDS);
         double read = fault.random.nextBoolean() ? 0.002 : fault.random.nextDouble(write + 0.001);
         fault.cluster.platform.arbiter.add(trouble(fault, Topology.all(), RemoteService.Mode.SLOW, read, write));
         fault.cluster.begin(
@@ -52,7 +52,7 @@ final class ServiceFaults {
         RemoteService.Mode mode =
                 fault.pick(List.of(RemoteService.Mode.SLOW, RemoteService.Mode.REFUSES, RemoteService.Mode.HANGS));
         fault.cluster.platform.seeds.add(
-                trouble(fault, Topology.all(), mode, fault.random.nextDouble(2 * MAX_CALL_SECONDS), 0));
+                trouble(fault, Topology.all(), mode, fault.random.nextDouble(MAX_CALL_SECONDS), 0));
         fault.cluster.begin(
                 Cause.SEEDS_OUTAGE, Topology.all(), "the seed provider is " + Plan.label(mode), fault.seconds);
     }

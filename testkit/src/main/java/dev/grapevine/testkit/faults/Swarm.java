@@ -187,7 +187,7 @@ public record Swarm(
             if (options.contains(winner)) losers.forEach(options::remove);
         };
         options.remove(Option.REAL_PROCESSES);
-        if (!options.contains(Option.ARBITER)) options.remove(Option.ARBITER_REQUIRED);
+        if (!options.contains(Option.ARBITER)) options.remove(Option.NO_RING_SIZE);
         if (!options.contains(Option.KUBERNETES))
             options.remove(Option.QUIET_NIGHTS); // or the dead stay listed for days
         if (!options.contains(Option.KUBERNETES) && !options.contains(Option.DATABASE_SEEDS))

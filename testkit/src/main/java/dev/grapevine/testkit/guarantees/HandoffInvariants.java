@@ -85,7 +85,7 @@ final class HandoffInvariants {
             if (staying < 1 || !history.isAlone(leave, seconds)) continue;
             requireShortGaps(
                     checks, RingInvariants.keys(history, RingWorkload.OPEN), leave.from(), seconds, LEAVE_HANDOFF);
-            if (Quorums.hasArbiter(history, leave.from()) || staying >= Quorums.quorum(history, leave.from()))
+            if (staying >= Quorums.quorum(history, leave.from()))
                 requireShortGaps(
                         checks,
                         RingInvariants.keys(history, RingWorkload.LEASED),
@@ -144,7 +144,7 @@ final class HandoffInvariants {
             if (Quorums.participants(history, from).stream()
                             .filter(partition::hits)
                             .count()
-                    > Quorums.tolerated(history, from)) continue;
+                    > Quorums.minority(history, from)) continue;
             for (Owned key : RingInvariants.keys(history, RingWorkload.LEASED))
                 for (double at : List.of(from + CRASH_FAILOVER, partition.to() - 1e-3))
                     if (Tenure.isHeld(key.tenures(), from, owner -> true) && history.isAlone(partition, at - from))

@@ -17,39 +17,8 @@ import java.util.function.BiPredicate;
  * violates and by the situation in which it does, so that any other violation of those invariants still fails a search.
  */
 public record KnownFault(String name, Set<String> invariants, BiPredicate<History, Checks.Violation> situation) {
-    private static final Set<String> EXCLUSION = Set.of(
-            "single-owner",
-            "token-grows",
-            "mutual-exclusion",
-            "occurrence-starts-once",
-            "limit-holds",
-            "lost-lock-is-reported",
-            "paused-job-stays-paused");
-
     /** In the order in which they are tried. {@code docs/reference/guarantees.md} has a sentence for each. */
     public static final List<KnownFault> ALL = List.of(
-            new KnownFault(
-                    "slow-arbiter-stalls-takeover",
-                    Set.of("arbiter-restores-owners"),
-                    inLastMinute(Cause.SLOW_ARBITER)),
-            new KnownFault(
-                    "stuck-pods-stall-takeover", Set.of("arbiter-restores-owners"), inLastMinute(Cause.STUCK_PODS)),
-            new KnownFault(
-                    "vanished-ring-stalls-takeover",
-                    Set.of("arbiter-restores-owners", "every-key-owned"),
-                    (history, violation) -> !history.setup().hasSeedProvider()
-                            && violation.message().contains("it may still run at")),
-            new KnownFault(
-                    "idle-peer-costs-lease",
-                    Set.of("others-cost-no-lease"),
-                    (history, violation) -> Quorums.hasLostQuorum(
-                            history,
-                            violation.at(),
-                            violation.at()
-                                    + LockInvariants.WATCHED * history.setup().slowness())),
-            new KnownFault("added-arbiter-splits-ring", EXCLUSION, KnownFault::wasArbiterHalfAdded),
-            new KnownFault("other-arbiter-splits-ring", EXCLUSION, recently(Cause.MISCONFIGURATION)),
-            new KnownFault("wrong-size-stops-ring", Set.of("newcomers-stop-nothing"), during(Cause.MISCONFIGURATION)),
             new KnownFault(
                     "lost-run-is-silent",
                     Set.of("run-is-done-or-reported"),
@@ -106,32 +75,12 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
         return (history, violation) -> history.had(violation.at(), violation.at(), cause);
     }
 
-    private static BiPredicate<History, Checks.Violation> inLastMinute(Cause cause) {
-        return (history, violation) ->
-                history.had(violation.at() - 60 * history.setup().slowness(), violation.at(), cause);
-    }
-
     private static BiPredicate<History, Checks.Violation> recently(Cause cause) {
         return (history, violation) -> history.had(history.lastHealthy(violation.at()), violation.at(), cause);
     }
 
     private static BiPredicate<History, Checks.Violation> earlier(Cause cause) {
         return (history, violation) -> history.had(0, violation.at(), cause);
-    }
-
-    private static boolean wasArbiterHalfAdded(History history, Checks.Violation violation) {
-        return Quorums.recentParticipants(history, violation.at())
-                                .map(instance -> instance.pod().hasArbiter())
-                                .distinct()
-                                .count()
-                        > 1
-                && Quorums.hasWaitedForSeeds(history, violation.at())
-                && (!history.setup().hasSeedProvider()
-                        || history.had(history.lastHealthy(violation.at()), violation.at(), Cause.UNLISTED_PODS)
-                        || Quorums.participants(history, violation.at()).stream()
-                                        .filter(instance -> !instance.pod().hasArbiter())
-                                        .count()
-                                < 2);
     }
 
     /** A member that is left alone cannot tell that from a minority. */

@@ -6,7 +6,6 @@ import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Lifecycle;
-import dev.grapevine.testkit.history.Setup.Option;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +14,9 @@ import java.util.stream.Stream;
 
 /** What the documentation lets one conclude about the voters of an exclusive ring from what was done to its members. */
 final class Quorums {
+    /** The timeout of a call of the arbiter. */
+    static final double CALL_SECONDS = 10;
+
     private static final int MAX_VOTERS = 25;
 
     /** A wall clock that was set back so shortly before a suspend may hide it. */
@@ -47,22 +49,42 @@ final class Quorums {
                 && participants.stream().allMatch(instance -> instance.pod().hasArbiter());
     }
 
-    /** Returns how many participants a ring needs to go on without a takeover. */
-    static int quorum(History history, double at) {
+    private static int voters(History history, double at) {
         List<Instance> participants = participants(history, at);
-        int expected = Math.min(
-                MAX_VOTERS,
-                participants.stream().mapToInt(Quorums::expected).max().orElse(1));
-        return (hasArbiter(history, at) ? Math.min(expected, participants.size()) : expected) / 2 + 1;
+        int expected = participants.stream().mapToInt(Quorums::expected).max().orElse(1);
+        return Math.min(MAX_VOTERS, hasArbiter(history, at) ? participants.size() : expected);
     }
 
-    /** Returns how many participants can fail without taking a majority of the voters with them; negative if there is none. */
+    /** Returns how many participants a ring needs to go on. */
+    static int quorum(History history, double at) {
+        return hasArbiter(history, at) ? 1 : voters(history, at) / 2 + 1;
+    }
+
+    /** Returns how many participants can fail without stopping the ring; negative if it has too few. */
     static int tolerated(History history, double at) {
-        List<Instance> participants = participants(history, at);
-        int expected = Math.min(
-                MAX_VOTERS,
-                participants.stream().mapToInt(Quorums::expected).max().orElse(1));
-        return Math.min(expected, participants.size()) - quorum(history, at);
+        return Math.min(voters(history, at), participants(history, at).size()) - quorum(history, at);
+    }
+
+    /** Returns how many participants can be cut off without taking half of the voters with them. */
+    static int minority(History history, double at) {
+        return Math.min(tolerated(history, at), (voters(history, at) - 1) / 2);
+    }
+
+    /** Returns how long newcomers wait after the last write: the grace period or its lower bound, and 10 % for drift. */
+    static double takeoverSeconds(History history, double at) {
+        double slowCalls = history.had(at - History.EVENTUALLY * 4, at, Cause.SLOW_ARBITER, Cause.ARBITER_OUTAGE, Cause.PAUSE)
+                ? 2 * CALL_SECONDS
+                : 0;
+        return 1.1 * Math.max(history.setup().gracePeriod(), 4 * history.setup().slowness() + 4 + slowCalls);
+    }
+
+    /** Returns whether a ring with an arbiter may have lost all its voters without a graceful stop, since it last ran. */
+    static boolean mayHaveLostAllVoters(History history, double since, double at) {
+        double healthy = history.lastHealthy(since);
+        List<Instance> before = participants(history, healthy);
+        long ended = before.stream().filter(instance -> instance.stoppedAt() <= at).count();
+        return history.had(healthy, at, Cause.CRASH, Cause.ARBITER_OUTAGE, Cause.SLOW_ARBITER) && ended >= Math.min(before.size(), MAX_VOTERS)
+                || wasSeparated(history, healthy, at) && participantsBetween(history, healthy, at).anyMatch(instance -> instance.stoppedAt() <= at);
     }
 
     /** Returns whether, by the end of a period, more voters may have stopped or paused than the ring tolerated. */
@@ -74,8 +96,8 @@ final class Quorums {
         return missing > Math.min(tolerated(history, since), tolerated(history, from));
     }
 
-    private static int expected(Instance instance) {
-        return instance.pod().ringOptions().expectedMembers().orElseThrow();
+    static int expected(Instance instance) {
+        return instance.pod().ringOptions().expectedMembers().orElse(1);
     }
 
     /** Returns whether running members may have been unable to talk at some time of a period. */
@@ -88,17 +110,12 @@ final class Quorums {
         double since = history.lastHealthy(at);
         if (!wasSeparated(history, since, at)) return false;
         List<Instance> recent = recentParticipants(history, at).toList();
-        boolean hasNewcomer = recent.stream().anyMatch(instance -> instance.startedAt() >= since);
         boolean hasWaited = hasWaitedForSeeds(history, at);
         boolean hasSurplus = recent.stream().map(Instance::name).distinct().count()
                 > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
         boolean hasNoArbiter =
                 recent.stream().noneMatch(instance -> instance.pod().hasArbiter());
-        boolean isCutOffAndGone = history.had(since, at, Cause.ARBITER_OUTAGE)
-                && !history.setup().has(Option.ARBITER_REQUIRED)
-                && (!history.setup().hasSeedProvider() || history.had(since, at, Cause.UNLISTED_PODS));
         return Excuse.SECOND_COLD_START.applies(checks, hasNoArbiter && hasWaited && hasSurplus)
-                || Excuse.WHOLE_RING_CUT_OFF.applies(checks, hasNewcomer && isCutOffAndGone)
                 || Excuse.HIDDEN_SUSPEND.applies(checks, hidesASuspend(history, since, at));
     }
 

@@ -10,7 +10,6 @@ import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Period;
-import dev.grapevine.testkit.history.Setup.Option;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -25,7 +24,10 @@ import java.util.stream.DoubleStream;
 final class RingInvariants {
     private static final double RESTART = 15;
     private static final double VOTERS_CHOSEN = 0.5;
-    private static final double TAKEOVER = 60;
+    private static final double FAILOVER = 6;
+
+    /** A call in flight, a read, and a write each to replace the voters, to evict, to admit and to hand off. */
+    private static final int CALLS_PER_FAILOVER = 6;
 
     /** None of these may keep a ring with an arbiter from having owners. */
     private static final Set<Cause> HARMLESS = EnumSet.of(
@@ -45,7 +47,7 @@ final class RingInvariants {
             new Invariant("arbiter-restores-owners", RingInvariants::arbiterRestoresOwners),
             new Invariant("newcomers-stop-nothing", RingInvariants::newcomersStopNothing),
             Timed.invariant("arbiter-picks-a-side", RingInvariants::arbiterPicksASide),
-            Timed.invariant("arbiter-outage-costs-nothing", RingInvariants::arbiterOutageCostsNothing),
+            Timed.invariant("grace-period-holds", RingInvariants::gracePeriodHolds),
             new Invariant("unjoined-owns-nothing", RingInvariants::unjoinedOwnsNothing),
             new Invariant("only-participants", RingInvariants::onlyParticipants));
 
@@ -145,7 +147,9 @@ final class RingInvariants {
                                                         !reasons.isEmpty()
                                                                 && (Quorums.mayHaveLostMajority(history, since, at)
                                                                         || predatesArbiter(history, key, at)))
-                                                || awaitsSeeds(history, checks, key.ring, at)),
+                                                || awaitsSeeds(history, checks, key.ring, at)
+                                                || awaitsFirstStart(history, checks, key, at)
+                                                || awaitsGracePeriod(history, checks, since, healthy.from(), at)),
                         at,
                         key.resource,
                         () -> key.resource + " has " + owners + " owners in a healthy cluster " + reasons);
@@ -176,6 +180,26 @@ final class RingInvariants {
                 .orElse(History.NEVER);
         return lastOld <= at
                 && key.tenures.stream().noneMatch(tenure -> tenure.from < at && tenure.to > lastOld + History.SETTLING);
+    }
+
+    /** Returns whether a ring with a size has never run with its arbiter, and lacks the majority that it then needs. */
+    private static boolean awaitsFirstStart(History history, Checks checks, Owned key, double at) {
+        List<Instance> participants = Quorums.participants(history, at);
+        int size = participants.stream().mapToInt(Quorums::expected).max().orElse(1);
+        return Excuse.FIRST_START.applies(
+                checks,
+                Quorums.hasArbiter(history, at)
+                        && key.tenures.stream().noneMatch(tenure -> tenure.from < at)
+                        && (2 * participants.size() <= size || Quorums.participantsBetween(history, 0, at).count() - participants.size() > size / 2));
+    }
+
+    /** Returns whether all voters may have been lost since the ring last ran, and their grace period has not passed since a time. */
+    private static boolean awaitsGracePeriod(History history, Checks checks, double ran, double from, double at) {
+        return Excuse.GRACE_PERIOD.applies(
+                checks,
+                Quorums.participants(history, at).stream().anyMatch(instance -> instance.pod().hasArbiter())
+                        && Quorums.mayHaveLostAllVoters(history, ran, at)
+                        && at <= from + Quorums.takeoverSeconds(history, at) + FAILOVER * history.setup().slowness());
     }
 
     /** Returns whether a cold start waits for silent seeds and says so, or did until a moment ago. */
@@ -211,9 +235,8 @@ final class RingInvariants {
         }
     }
 
-    /** Looks at each period without an owner for a minute in which nothing changed, and only harmless faults lasted. */
+    /** Looks at each period without an owner for a time in which nothing changed, and only harmless faults lasted. */
     private static void arbiterRestoresOwners(History history, Checks checks) {
-        double limit = TAKEOVER * history.setup().slowness();
         double[] changes = DoubleStream.concat(
                         history.disturbances().stream()
                                 .filter(disturbance -> !HARMLESS.contains(disturbance.cause()))
@@ -224,6 +247,7 @@ final class RingInvariants {
         for (Owned key : leased(history))
             for (Period gap : Tenure.gaps(key.tenures, history.now())) {
                 if (!Quorums.hasArbiter(history, gap.to())) continue;
+                double limit = restoreSeconds(history, gap);
                 OptionalDouble stuckSince = DoubleStream.concat(DoubleStream.of(gap.from()), Arrays.stream(changes))
                         .filter(from -> from >= gap.from()
                                 && from + limit < gap.to()
@@ -233,12 +257,23 @@ final class RingInvariants {
                 checks.require(
                         stuckSince.isEmpty()
                                 || Excuse.LOST_MAJORITY.applies(checks, predatesArbiter(history, key, at))
-                                || awaitsSeeds(history, checks, key.ring, at),
+                                || awaitsSeeds(history, checks, key.ring, at)
+                                || awaitsFirstStart(history, checks, key, at),
                         at,
                         key.resource,
-                        () -> key.resource + " has had no owner for a minute "
+                        () -> key.resource + " has had no owner for " + Math.round(limit) + " s "
                                 + RingWatch.reasons(history, key.ring, at));
             }
+    }
+
+    private static double restoreSeconds(History history, Period gap) {
+        // A call that began during an outage may hang until its timeout.
+        int calls = history.had(gap.from(), gap.to(), Cause.SLOW_ARBITER)
+                ? CALLS_PER_FAILOVER
+                : history.had(gap.from(), gap.to(), Cause.ARBITER_OUTAGE) ? 1 : 0;
+        return RESTART * history.setup().slowness()
+                + calls * Quorums.CALL_SECONDS
+                + (Quorums.mayHaveLostAllVoters(history, gap.from(), gap.to()) ? Quorums.takeoverSeconds(history, gap.to()) : 0);
     }
 
     private static boolean couldTakeOver(History history, double from, double to) {
@@ -275,7 +310,7 @@ final class RingInvariants {
         List<Owned> keys = leased(history);
         for (Disturbance partition : history.disturbances(Cause.PARTITION)) {
             double from = partition.from();
-            double at = from + TAKEOVER / 2;
+            double at = from + FAILOVER;
             if (partition.to() < at || !history.isHealthy(from, from) || !Quorums.hasArbiter(history, from)) continue;
             List<Disturbance> others = history.disturbances(from, at).stream()
                     .filter(other -> other != partition)
@@ -290,7 +325,7 @@ final class RingInvariants {
                             && other.to() >= at
                             && other.hits(instance));
             List<Instance> participants = Quorums.participants(history, from);
-            if (participants.stream().allMatch(isCutOff)
+            if (participants.stream().filter(isCutOff).count() > Quorums.tolerated(history, from)
                     || others.stream()
                                     .filter(other -> other.cause() == Cause.ARBITER_OUTAGE)
                                     .count()
@@ -306,21 +341,17 @@ final class RingInvariants {
                             Tenure.isHeld(key.tenures, at, isCutOff.negate()),
                             at,
                             key.resource,
-                            () -> "30 s into the partition, the side with the arbiter does not hold " + key.resource
+                            () -> "6 s into the partition, the side with the arbiter does not hold " + key.resource
                                     + " " + RingWatch.reasons(history, key.ring, at));
         }
     }
 
-    private static void arbiterOutageCostsNothing(History history, Checks checks) {
-        if (history.setup().has(Option.ARBITER_REQUIRED)) return;
+    private static void gracePeriodHolds(History history, Checks checks) {
         List<Owned> keys = leased(history);
         for (Disturbance outage : history.disturbances(Cause.ARBITER_OUTAGE)) {
-            long machines = Quorums.participants(history, outage.from()).stream()
-                    .map(instance -> instance.pod().machine())
-                    .distinct()
-                    .count();
-            double seconds = Math.min(TAKEOVER, outage.to() - outage.from());
-            if (machines < 2 || !history.isAlone(outage, seconds)) continue;
+            // The last heartbeat may be a second old.
+            double seconds = Math.min(history.setup().gracePeriod() - 1.1, outage.to() - outage.from());
+            if (Quorums.participants(history, outage.from()).size() < 2 || seconds <= 0 || !history.isAlone(outage, seconds)) continue;
             for (Owned key : keys)
                 if (Tenure.isHeld(key.tenures, outage.from() - History.SETTLING / 2, owner -> true))
                     checks.require(

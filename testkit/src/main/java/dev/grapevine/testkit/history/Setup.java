@@ -1,6 +1,7 @@
 package dev.grapevine.testkit.history;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.RingOptions;
 import dev.grapevine.core.Limit;
 import java.util.Collections;
 import java.util.List;
@@ -50,7 +51,8 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         /** Members have an arbiter. */
         ARBITER,
         /** Rings stop when their arbiter is down. */
-        ARBITER_REQUIRED,
+        SHORT_GRACE_PERIOD,
+        NO_RING_SIZE,
         /** Rings expect three members, however many there are. */
         THREE_VOTERS,
         /** The workload {@code rings} opens only its exclusive ring, which costs half as much. */
@@ -138,6 +140,13 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
     /** Returns the members' {@link Grapevine.Builder#coldStartTimeout} in seconds. */
     public double coldStartTimeout() {
         return has(Option.LONG_COLD_START) ? 90 : 20;
+    }
+
+    /** Returns the grace period of exclusive rings in seconds. */
+    public long gracePeriod() {
+        return has(Option.SHORT_GRACE_PERIOD)
+                ? random("grace period").nextInt(20)
+                : RingOptions.exclusive().gracePeriod().toSeconds();
     }
 
     /** Returns the members' {@link Grapevine.Builder#reapFailedAfter} in seconds; {@link History#NEVER} for the default of days. */

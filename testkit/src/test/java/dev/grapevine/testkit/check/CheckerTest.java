@@ -138,9 +138,9 @@ class CheckerTest {
 
     @Test
     void aKnownFaultIsRecognizedByItsSituation() {
-        Report report = new Checker().replay("seed=1 members=2 locks arbiter pause(20,20,1)");
+        Report report = new Checker().replay("seed=1 members=2 locks abandoned-futures(20,20,1)");
 
-        assertThat(report.failures()).extracting(Failure::knownFault).containsExactly("idle-peer-costs-lease");
+        assertThat(report.failures()).extracting(Failure::knownFault).containsExactly("abandoned-future-keeps-lock");
     }
 
     @ParameterizedTest
