@@ -50,7 +50,8 @@ final class ArbiterClient {
     }
 
     private void start(@Nullable ArbiterRecord written, RingContext context) {
-        Invariant.check(context.nowNanos() >= readyNanos(), "calls do not overlap, so each result is newer than the last");
+        Invariant.check(
+                context.nowNanos() >= readyNanos(), "calls do not overlap, so each result is newer than the last");
         call = new Call(++lastCallId, context.after(0), written);
         context.callArbiter(lastCallId, text, written == null ? null : written.format());
     }
@@ -60,14 +61,16 @@ final class ArbiterClient {
         if (ended == null || ended.id != result.id()) return;
         call = null;
         endedNanos = nowNanos;
-        latencyNanos = Math.clamp(nowNanos - ended.started.nanos(), latencyNanos * 9 / 10, RingEvent.CallArbiter.TIMEOUT_NANOS);
+        latencyNanos = Math.clamp(
+                nowNanos - ended.started.nanos(), latencyNanos * 9 / 10, RingEvent.CallArbiter.TIMEOUT_NANOS);
         String value = result.value();
         ArbiterRecord parsed = value == null ? ArbiterRecord.NONE : ArbiterRecord.parse(value);
         boolean isWrite = ended.written != null;
         boolean hasChanged = !Objects.equals(value, text);
         if (result.error() != null) fail(result.error(), isWrite);
         else if (isWrite && value == null) outcome = Outcome.REFUSED;
-        else if (parsed == null) fail("the arbiter's record is malformed: delete it while the members are connected", false);
+        else if (parsed == null)
+            fail("the arbiter's record is malformed: delete it while the members are connected", false);
         else if (outcome == Outcome.REFUSED && !hasChanged)
             fail("the arbiter refused a write although its record is unchanged", true);
         else {
@@ -106,7 +109,9 @@ final class ArbiterClient {
 
     /** Returns from when on the next call may start. */
     long readyNanos() {
-        return call != null ? call.started.nanos() + LOST_NANOS : outcome == Outcome.FAILED ? endedNanos + BACKOFF_NANOS : 0;
+        return call != null
+                ? call.started.nanos() + LOST_NANOS
+                : outcome == Outcome.FAILED ? endedNanos + BACKOFF_NANOS : 0;
     }
 
     /** Returns about the longest time that a recent call took. */

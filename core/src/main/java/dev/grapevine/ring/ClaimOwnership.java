@@ -120,7 +120,9 @@ final class ClaimOwnership implements OwnershipStrategy {
             table = members.owners(table);
             untried.addAll(claims.keySet());
         }
-        obstacle = goal.weight() == ABSENT ? null : members.expected() > 0 ? Obstacle.Plain.NOT_EXCLUSIVE : Obstacle.ofMembership(context.node());
+        obstacle = goal.weight() == ABSENT
+                ? null
+                : members.expected() > 0 ? Obstacle.Plain.NOT_EXCLUSIVE : Obstacle.ofMembership(context.node());
         if (hasStarted && context.hasPassed(validUntil)) CoverageProbe.CLAIM_LAPSED.hit();
         if (hasStarted && context.hasPassed(validUntil)) flaps++;
         if (context.hasPassed(validUntil) || obstacle != null) {

@@ -128,20 +128,35 @@ record Configuration(
     /** Returns this configuration with this voter first. */
     Configuration ledBy(Process leader) {
         if (voters.isEmpty() || leader.id() == leader()) return this;
-        List<Process> ordered = Stream.concat(Stream.of(leader), voters.stream()).distinct().limit(MAX_VOTERS).toList();
-        return new Configuration(epoch, firstEpoch, epoch, targetVoters, ordered, "", entries, arbiter, inheritedMillis);
+        List<Process> ordered = Stream.concat(Stream.of(leader), voters.stream())
+                .distinct()
+                .limit(MAX_VOTERS)
+                .toList();
+        return new Configuration(
+                epoch, firstEpoch, epoch, targetVoters, ordered, "", entries, arbiter, inheritedMillis);
     }
 
     /** Returns this configuration as an arbiter keeps it. All members vote, as far as there is room. */
     Configuration keptBy(int id, Process leader) {
-        List<Process> all = VoterPlacement.choose(MAX_VOTERS, List.of(), entries).stream().map(Entry::process).toList();
+        List<Process> all = VoterPlacement.choose(MAX_VOTERS, List.of(), entries).stream()
+                .map(Entry::process)
+                .toList();
         return new Configuration(epoch, firstEpoch, epoch, MAX_VOTERS, all, "", entries, id, 0).ledBy(leader);
     }
 
     /** Returns the successor in which one member has replaced all voters without their consent. */
     Configuration inheritedBy(Process member, int graceMillis, int epochStep) {
         long next = epoch + epochStep;
-        return new Configuration(next, firstEpoch, next, targetVoters, List.of(member), "", entries, arbiter, Math.max(inheritedMillis, graceMillis));
+        return new Configuration(
+                next,
+                firstEpoch,
+                next,
+                targetVoters,
+                List.of(member),
+                "",
+                entries,
+                arbiter,
+                Math.max(inheritedMillis, graceMillis));
     }
 
     LeaseTime longestLease() {
@@ -178,7 +193,15 @@ record Configuration(
 
     Configuration with(List<Process> otherVoters, List<Entry> otherEntries) {
         return new Configuration(
-                epoch, firstEpoch, votersEpoch, targetVoters, otherVoters, lastLeaver, otherEntries, arbiter, inheritedMillis);
+                epoch,
+                firstEpoch,
+                votersEpoch,
+                targetVoters,
+                otherVoters,
+                lastLeaver,
+                otherEntries,
+                arbiter,
+                inheritedMillis);
     }
 
     /** Returns a hash that also tells apart the configurations of two recoveries that drew the same epoch. */

@@ -26,7 +26,8 @@ final class Departures {
 
     void onConfiguration(Configuration next) {
         current = next;
-        processes = Stream.concat(next.voters().stream(), next.entries().stream().map(Entry::process))
+        processes = Stream.concat(
+                        next.voters().stream(), next.entries().stream().map(Entry::process))
                 .toList();
         if (!departed.isEmpty()) departed.retainAll(ids(this::contains));
         lastAddresses.keySet().removeIf(name -> !hasProcess(name));

@@ -72,7 +72,9 @@ final class LeaseHolder {
         }
         // With an arbiter a voter drops those that it does not hear, or is dropped. So it keeps its entry in an outage.
         if (next.hasArbiter() && next.voterIndex(process) >= 0) grantedUntilNanos = Long.MAX_VALUE;
-        else grantedUntilNanos = Math.min(grantedUntilNanos, context.nowNanos() + lease.time().durationNanos());
+        else
+            grantedUntilNanos = Math.min(
+                    grantedUntilNanos, context.nowNanos() + lease.time().durationNanos());
         // What others have said about this node's slots holds until it claims more.
         if (entry == null || before == null || entry.since() != before.since()) releasing.clear();
         releasing.keySet().removeIf(other -> next.entry(other) == null);
@@ -84,10 +86,11 @@ final class LeaseHolder {
         weight = entry == null ? OwnershipStrategy.ABSENT : entry.weight();
         hasDifferentArbiters = !next.hasArbiter()
                 && next.entries().stream()
-                        .mapToInt(other -> other.attributes().arbiter())
-                        .filter(id -> id >= Attributes.MIN_ARBITER)
-                        .distinct()
-                        .count() > 1;
+                                .mapToInt(other -> other.attributes().arbiter())
+                                .filter(id -> id >= Attributes.MIN_ARBITER)
+                                .distinct()
+                                .count()
+                        > 1;
         lastSince = next.lastSince();
         isSettled = next.entries().stream().allMatch(other -> other.released() >= lastSince);
         if (isSettled) releasing.clear();
@@ -165,7 +168,8 @@ final class LeaseHolder {
         long now = context.nowNanos();
         checkLease(context);
         // A node that can send but not receive would otherwise keep its entry, and its keys would have no owner.
-        resignNanos = entry == null || now < grantedUntilNanos ? Long.MAX_VALUE : Math.min(resignNanos, now + GRACE_NANOS);
+        resignNanos =
+                entry == null || now < grantedUntilNanos ? Long.MAX_VALUE : Math.min(resignNanos, now + GRACE_NANOS);
         if (now >= resignNanos && !isResigning) CoverageProbe.LEASE_RESIGNED.hit();
         if (now >= resignNanos) isResigning = true;
         int limit = isResigning ? OwnershipStrategy.ABSENT : Math.min(weight, goal.weight());
@@ -231,7 +235,8 @@ final class LeaseHolder {
             return new Report(context.selfName(), goal.weight(), attributes, false, isLeaving, false, false);
         if (entry == null || isResigning)
             return new Report("", OwnershipStrategy.ABSENT, attributes, false, isLeaving, isCutOff, false);
-        if (!holdings.isReleased()) return new Report("", entry.weight(), attributes, false, false, isCutOff, endsEpoch);
+        if (!holdings.isReleased())
+            return new Report("", entry.weight(), attributes, false, false, isCutOff, endsEpoch);
         int wanted = weight < entry.weight() ? weight : goal.weight();
         return new Report("", wanted, attributes, entry.released() < lastSince, isLeaving, isCutOff, endsEpoch);
     }

@@ -123,8 +123,10 @@ final class LeaseOwnership implements OwnershipStrategy {
         holder.checkLease(context);
         switch (message) {
             case Renew renew -> {
-                boolean granted = roleIn(renew.epoch(), from, context) instanceof VotingRole voting && voting.onRenew(renew, context);
-                context.send(from, new Renewal(configuration.epoch(), voter.id, renew.round(), granted, maxMillis(context)));
+                boolean granted = roleIn(renew.epoch(), from, context) instanceof VotingRole voting
+                        && voting.onRenew(renew, context);
+                context.send(
+                        from, new Renewal(configuration.epoch(), voter.id, renew.round(), granted, maxMillis(context)));
             }
             case Renewal renewal -> {
                 fetchIfNewer(renewal.epoch(), from, context);
@@ -137,7 +139,8 @@ final class LeaseOwnership implements OwnershipStrategy {
                 renewals.onBatchRenewal(renewal, context);
             }
             case RingMessage.Consensus step -> {
-                if (roleIn(step.epoch(), from, context) instanceof VotingRole voting) voting.proposer.onMessage(from, step, context);
+                if (roleIn(step.epoch(), from, context) instanceof VotingRole voting)
+                    voting.proposer.onMessage(from, step, context);
             }
             case Commit commit -> onCommit(from, commit, context);
             case Fetch(long base) -> context.send(from, commits.since(base, configuration));
@@ -165,7 +168,11 @@ final class LeaseOwnership implements OwnershipStrategy {
             context.send(from, new BatchRenewal(configuration.epoch(), batch.round(), 0, 0, 0));
         if (batch.fingerprint() != fingerprint) return;
         if (voting == null) renewals.onBatchRenew(from, batch, context);
-        else context.send(from, new BatchRenewal(batch.epoch(), batch.round(), voting.onBatchRenew(batch, context), maxMillis(context), 0));
+        else
+            context.send(
+                    from,
+                    new BatchRenewal(
+                            batch.epoch(), batch.round(), voting.onBatchRenew(batch, context), maxMillis(context), 0));
     }
 
     /** Returns this node's role if it votes in that epoch. */
@@ -189,7 +196,8 @@ final class LeaseOwnership implements OwnershipStrategy {
             if (next.epoch() > epochBefore) applied.add(delta);
             else fetchIfNewer(delta.changes().epoch(), from, context);
         }
-        if (applied.isEmpty() || next.epoch() < recoveryVote.epoch && context.nowNanos() < recoveryVote.untilNanos) return;
+        if (applied.isEmpty() || next.epoch() < recoveryVote.epoch && context.nowNanos() < recoveryVote.untilNanos)
+            return;
         commits.append(applied, next);
         adopt(next, context);
         // That this node needed a whole configuration does not mean that its children do, unless it is the first.
@@ -203,7 +211,8 @@ final class LeaseOwnership implements OwnershipStrategy {
         boolean isSuccessor = next.firstEpoch() == configuration.firstEpoch();
         if (isSuccessor && next.votersEpoch() != configuration.votersEpoch()) CoverageProbe.VOTERS_CHANGED.hit();
         // Paxos evicts one of two voters only with its own vote, after the other has been away.
-        boolean hasConsented = role != null && isSuccessor && configuration.voters().size() == 2 && !configuration.hasArbiter();
+        boolean hasConsented =
+                role != null && isSuccessor && configuration.voters().size() == 2 && !configuration.hasArbiter();
         boolean isEvicted = holder.hasEntry() && goal.weight() != ABSENT && next.entry(voter.id) == null;
         if (isEvicted && !next.entries().isEmpty() && !hasConsented) flaps++;
         configuration = next;
@@ -222,7 +231,8 @@ final class LeaseOwnership implements OwnershipStrategy {
         int index = configuration.voterIndex(voter.id);
         role = index < 0 ? null : new VotingRole(configuration, index, voter, lease, store, context);
         MemberTree tree = index < 0 ? configuration.nonVoters(context.limits()) : MemberTree.EMPTY;
-        renewals.onConfiguration(configuration, voter.id, tree.isFlat() ? null : tree.node(context.selfName()), context);
+        renewals.onConfiguration(
+                configuration, voter.id, tree.isFlat() ? null : tree.node(context.selfName()), context);
     }
 
     private void onPoll(Address from, Poll poll, RingContext context) {
@@ -238,8 +248,16 @@ final class LeaseOwnership implements OwnershipStrategy {
         else if (poll.nextEpoch() != recoveryVote.epoch) isBusy |= poll.nextEpoch() <= highestToken;
         if (!isBusy && poll.nextEpoch() > 0) voteFor(poll.nextEpoch(), context);
         int waitMillis = (int) Math.ceilDiv(Math.max(0, recoveryVote.leasesEndNanos - now), 1_000_000);
-        context.send(from, new PollReply(poll.id(), new Process(context.selfName(), voter.id), goal.weight(), attributes,
-                        configuration.epoch(), highestToken, isBusy ? PollReply.BUSY : waitMillis));
+        context.send(
+                from,
+                new PollReply(
+                        poll.id(),
+                        new Process(context.selfName(), voter.id),
+                        goal.weight(),
+                        attributes,
+                        configuration.epoch(),
+                        highestToken,
+                        isBusy ? PollReply.BUSY : waitMillis));
     }
 
     /** Under a new id this node is no voter of any earlier configuration, as if it had restarted. */
@@ -255,7 +273,8 @@ final class LeaseOwnership implements OwnershipStrategy {
             takeRoles(context);
         }
         Invariant.check(role == null && !holder.hasEntry(), "a member of a recovery has neither a vote nor an entry");
-        recoveryVote = new RecoveryVote(epoch, Math.max(now + time.promiseNanos(), leasesEndNanos) + time.promiseNanos(), leasesEndNanos);
+        recoveryVote = new RecoveryVote(
+                epoch, Math.max(now + time.promiseNanos(), leasesEndNanos) + time.promiseNanos(), leasesEndNanos);
     }
 
     @Override
@@ -275,7 +294,8 @@ final class LeaseOwnership implements OwnershipStrategy {
         outages.update(holder.isLeased() ? holder.hasFailedOwner() : isOutside && configuration.epoch() > 0, now);
         participation = participation(now);
         Invariant.check(
-                participation instanceof TakingPart || holdings.slots().isEmpty(), "a member that withdraws holds no slots");
+                participation instanceof TakingPart || holdings.slots().isEmpty(),
+                "a member that withdraws holds no slots");
         renewals.advance(isNeeded() || participation instanceof TakingPart ? report(context) : null, members, context);
         if (role != null) role.proposer.advance(context);
         boolean isRecovering = goal.weight() != ABSENT && needsRecovery(now);
@@ -297,28 +317,35 @@ final class LeaseOwnership implements OwnershipStrategy {
 
     private Participation participation(long now) {
         boolean mayDrop = goal.weight() > announcedWeight() || holdings.isReleased();
-        if (mayDrop && goal.weight() != ABSENT) return goal.weight() == announcedWeight() ? participation : new TakingPart(goal.weight());
+        if (mayDrop && goal.weight() != ABSENT)
+            return goal.weight() == announcedWeight() ? participation : new TakingPart(goal.weight());
         long sinceNanos = switch (participation) {
             case TakingPart takingPart -> mayDrop ? now : Long.MAX_VALUE;
             case Withdrawing withdrawing -> withdrawing.sinceNanos;
             case Withdrawn withdrawn -> withdrawn.sinceNanos;
         };
         if (sinceNanos == Long.MAX_VALUE) return participation;
-        return isNeeded() && isWorthWaiting(now - sinceNanos, now) ? new Withdrawing(sinceNanos) : new Withdrawn(sinceNanos);
+        return isNeeded() && isWorthWaiting(now - sinceNanos, now)
+                ? new Withdrawing(sinceNanos)
+                : new Withdrawn(sinceNanos);
     }
 
     /** The voters evict it after a lease in any case. But the last one must tell the store, or newcomers would wait. */
     private boolean isWorthWaiting(long waitedNanos, long now) {
-        if (store != null && store.client.failure() == null && (store.isWriting() || configuration.hasArbiter() && role != null && store.isOurs()))
+        if (store != null
+                && store.client.failure() == null
+                && (store.isWriting() || configuration.hasArbiter() && role != null && store.isOurs()))
             return waitedNanos < time.promiseNanos() + 2 * RingEvent.CallArbiter.TIMEOUT_NANOS;
         // New voters need time to respond.
-        return waitedNanos < time.promiseNanos() && (lease.reachesQuorum(now) || now - adoptedNanos < time.overdueNanos());
+        return waitedNanos < time.promiseNanos()
+                && (lease.reachesQuorum(now) || now - adoptedNanos < time.overdueNanos());
     }
 
     private Report report(RingContext context) {
         boolean givesUpVote = switch (participation) {
             case TakingPart takingPart -> false;
-            case Withdrawing(long sinceNanos) -> context.nowNanos() - sinceNanos >= time.promiseNanos() / 2 || !hasApplicants();
+            case Withdrawing(long sinceNanos) ->
+                context.nowNanos() - sinceNanos >= time.promiseNanos() / 2 || !hasApplicants();
             case Withdrawn withdrawn -> true;
         };
         return holder.report(goal, attributes, mayJoin(), givesUpVote, context);
@@ -338,16 +365,20 @@ final class LeaseOwnership implements OwnershipStrategy {
         if (lease.reachesQuorum(now) && !holder.hasEntry()) {
             if (store == null && !mayJoin()) return Obstacle.Plain.NO_ARBITER;
             if (store != null && !mayJoin())
-                return store.client.failure() instanceof String failure ? new Obstacle.ArbiterFails(failure) : Obstacle.Plain.OTHER_ARBITER;
+                return store.client.failure() instanceof String failure
+                        ? new Obstacle.ArbiterFails(failure)
+                        : Obstacle.Plain.OTHER_ARBITER;
             int size = configuration.entries().size() + 1;
             if (!configuration.hasArbiter() && configuration.wouldStop(goal.expected(), size))
                 return new Obstacle.TooLarge(goal.expected(), size);
         }
-        if (isRecovering && !lease.reachesQuorum(now)) return Objects.requireNonNullElse(recovery.obstacle(), Obstacle.Plain.VOTERS);
+        if (isRecovering && !lease.reachesQuorum(now))
+            return Objects.requireNonNullElse(recovery.obstacle(), Obstacle.Plain.VOTERS);
         if (configuration.hasArbiter() || configuration.epoch() == 0) return Obstacle.Plain.STORE;
         List<String> missing = new ArrayList<>();
         for (int index = 0; index < configuration.voters().size(); index++)
-            if (!lease.isReachable(index, now)) missing.add(configuration.voters().get(index).name());
+            if (!lease.isReachable(index, now))
+                missing.add(configuration.voters().get(index).name());
         missing.sort(null);
         int reachable = configuration.voters().size() - missing.size();
         return reachable >= configuration.leaseQuorum()
@@ -416,7 +447,9 @@ final class LeaseOwnership implements OwnershipStrategy {
     public @Nullable String warning() {
         if (holder.isLeased() && outages.isLong())
             return "has not settled: for 20 s or more, keys have been without a reachable owner; look for members that crash or are cut off";
-        return holder.hasDifferentArbiters() ? "does not use its arbiter, because the members have different ones" : null;
+        return holder.hasDifferentArbiters()
+                ? "does not use its arbiter, because the members have different ones"
+                : null;
     }
 
     @Override

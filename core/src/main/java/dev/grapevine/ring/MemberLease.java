@@ -97,7 +97,7 @@ final class MemberLease {
         if (index < 0 || sent.equals(Deadline.PAST)) return;
         heardNanos[index] = nowNanos;
         roundTripNanos[index] = nowNanos - sent.nanos();
-        if (index == 0 && renewal.epoch() == configuration.epoch()) 
+        if (index == 0 && renewal.epoch() == configuration.epoch())
             leader = new Authority(sent.nanos(), sent.nanos() + renewal.maxMillis() * 1_000_000L);
         if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
         onGrant(index, sent, renewal.maxMillis());

@@ -17,13 +17,16 @@ sealed interface Obstacle {
         SEEDS("waiting for seeds that may have started the ring already"),
         VOTERS("waiting for a quorum of voters"),
         LEASE("waiting for a lease"),
-        STORE("waiting for a lease: the voters need the arbiter to admit or drop a member, and after their grace period"),
+        STORE(
+                "waiting for a lease: the voters need the arbiter to admit or drop a member, and after their grace period"),
         RUNS_ELSEWHERE("no quorum: according to the arbiter, it runs on members that this node cannot reach"),
         GRACE_PERIOD("no quorum: waiting for the grace period of its last members to pass, and then taking over"),
         NO_ARBITER("this node stays out, because the ring uses an arbiter and this node has none"),
-        OTHER_ARBITER("this node stays out until it sees the ring's writes in its own arbiter: give all members the same one"),
-        FIRST_START("no quorum: the arbiter has no record of it, and it may run without one at the seeds that do not"
-                + " respond; start a majority of its members, or use RingOptions.exclusive() if it never ran without an arbiter");
+        OTHER_ARBITER(
+                "this node stays out until it sees the ring's writes in its own arbiter: give all members the same one"),
+        FIRST_START(
+                "no quorum: the arbiter has no record of it, and it may run without one at the seeds that do not"
+                        + " respond; start a majority of its members, or use RingOptions.exclusive() if it never ran without an arbiter");
 
         private final String text;
 

@@ -51,7 +51,13 @@ final class PaxosProposer implements Proposer {
     private long highestBallot = Prepare.PRE_VOTE;
     private int yields;
 
-    PaxosProposer(Configuration current, int index, Voter voter, MemberLease lease, Planner planner, BooleanSupplier arbiterWorks) {
+    PaxosProposer(
+            Configuration current,
+            int index,
+            Voter voter,
+            MemberLease lease,
+            Planner planner,
+            BooleanSupplier arbiterWorks) {
         Invariant.check(index >= 0 && index < current.voters().size(), "only a voter proposes");
         this.current = current;
         this.index = index;
@@ -91,16 +97,23 @@ final class PaxosProposer implements Proposer {
             case Prepare prepare -> context.send(from, voter.onPrepare(prepare, context.nowNanos()));
             case Accept accept -> {
                 checkBy(context.nowNanos() + YIELD_NANOS); // should its proposer fail, another must finish the job
-                if (voter.onAccept(accept, context.nowNanos()) instanceof RingMessage.Body response) context.send(from, response);
+                if (voter.onAccept(accept, context.nowNanos()) instanceof RingMessage.Body response)
+                    context.send(from, response);
             }
             case Promise promise -> {
-                if (!(state instanceof Preparing own) || own.ballot != promise.ballot() || current.voterIndex(promise.voter()) < 0) return;
+                if (!(state instanceof Preparing own)
+                        || own.ballot != promise.ballot()
+                        || current.voterIndex(promise.voter()) < 0) return;
                 own.promises.put(promise.voter(), promise);
-                if (own.promises.size() >= current.paxosQuorum() && !needsMorePromises(own, context)) propose(own, context);
+                if (own.promises.size() >= current.paxosQuorum() && !needsMorePromises(own, context))
+                    propose(own, context);
             }
             case Accepted accepted -> {
-                if (!(state instanceof Accepting own) || own.ballot != accepted.ballot() || current.voterIndex(accepted.voter()) < 0) return;
-                if (own.accepts.add(accepted.voter()) && own.accepts.size() == current.paxosQuorum()) own.proposal.announce(current, context);
+                if (!(state instanceof Accepting own)
+                        || own.ballot != accepted.ballot()
+                        || current.voterIndex(accepted.voter()) < 0) return;
+                if (own.accepts.add(accepted.voter()) && own.accepts.size() == current.paxosQuorum())
+                    own.proposal.announce(current, context);
             }
         }
     }
@@ -108,7 +121,8 @@ final class PaxosProposer implements Proposer {
     /** Returns whether a reachable voter's promise is missing that could tip the balance for an eviction. */
     private boolean needsMorePromises(Preparing own, RingContext context) {
         return !own.promises.keySet().containsAll(reachable(context))
-                && !reportedBy(1, own, Promise::expired).equals(reportedBy(current.paxosQuorum(), own, Promise::expired));
+                && !reportedBy(1, own, Promise::expired)
+                        .equals(reportedBy(current.paxosQuorum(), own, Promise::expired));
     }
 
     private static Set<Long> reportedBy(int voters, Preparing own, Function<Promise, List<Long>> list) {
@@ -151,7 +165,8 @@ final class PaxosProposer implements Proposer {
     }
 
     private Configuration plan(Set<Long> expired, Set<Long> overdue, RingContext context) {
-        return planner.plan(current.voters().get(index), expired, overdue, reachable(context), arbiterWorks.getAsBoolean());
+        return planner.plan(
+                current.voters().get(index), expired, overdue, reachable(context), arbiterWorks.getAsBoolean());
     }
 
     /** Only this voter may think that a lease has ended, or that none is overdue. Members' reports are certain. */

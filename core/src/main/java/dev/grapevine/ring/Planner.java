@@ -83,7 +83,8 @@ final class Planner {
     }
 
     private Configuration next(int targetVoters, List<Process> voters, List<Entry> entries, int inheritedMillis) {
-        boolean same = targetVoters == current.targetVoters() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
+        boolean same =
+                targetVoters == current.targetVoters() && Set.copyOf(voters).equals(Set.copyOf(current.voters()));
         return new Configuration(
                 epoch,
                 current.firstEpoch(),
@@ -111,8 +112,11 @@ final class Planner {
         boolean isSteady = entries.stream().noneMatch(entry -> overdue.contains(entry.id()));
         Configuration next = next(current.targetVoters(), current.voters(), entries, 0);
         if (!canHandOver(entries) || !isSteady && current.voters().stream().noneMatch(this::isLeaving)) return next;
-        int arbiter = next.entry(self.id()) instanceof Entry own ? own.attributes().arbiter() : Attributes.NO_ARBITER;
-        if (arbiterWorks && isSteady && arbiter >= Attributes.MIN_ARBITER
+        int arbiter =
+                next.entry(self.id()) instanceof Entry own ? own.attributes().arbiter() : Attributes.NO_ARBITER;
+        if (arbiterWorks
+                && isSteady
+                && arbiter >= Attributes.MIN_ARBITER
                 && entries.stream().allMatch(entry -> entry.attributes().arbiter() == arbiter))
             return next.keptBy(arbiter, self);
         int targetVoters = entries.isEmpty() ? current.targetVoters() : targetVotersFor(entries);
@@ -126,19 +130,26 @@ final class Planner {
      * @param silent the voters to drop. No others are added meanwhile, since they may have failed together
      */
     @Nullable
-    Configuration planWithArbiter(Process self, Set<Long> expired, Set<Long> overdue, Set<Long> silent, int inheritedMillis) {
+    Configuration planWithArbiter(
+            Process self, Set<Long> expired, Set<Long> overdue, Set<Long> silent, int inheritedMillis) {
         List<Entry> entries = List.copyOf(entries(expired).values());
         List<Entry> incumbents = new ArrayList<>();
         List<Entry> spares = new ArrayList<>();
         for (Entry entry : entries)
             if (current.voterIndex(entry.id()) >= 0) {
                 if (!silent.contains(entry.id())) incumbents.add(entry);
-            } else if (silent.isEmpty() && connected.contains(entry.id()) && !overdue.contains(entry.id())) spares.add(entry);
+            } else if (silent.isEmpty() && connected.contains(entry.id()) && !overdue.contains(entry.id()))
+                spares.add(entry);
         boolean isLeaving = !processes(incumbents).contains(self);
         if (isLeaving && !incumbents.isEmpty()) return null;
-        List<Process> voters = new ArrayList<>(processes(VoterPlacement.choose(current.targetVoters() - (isLeaving ? 1 : 0), incumbents, spares)));
+        List<Process> voters = new ArrayList<>(
+                processes(VoterPlacement.choose(current.targetVoters() - (isLeaving ? 1 : 0), incumbents, spares)));
         if (isLeaving && !entries.isEmpty()) voters.add(self);
-        return next(current.targetVoters(), isLeaving || voters.contains(self) ? voters : processes(incumbents), entries, inheritedMillis);
+        return next(
+                current.targetVoters(),
+                isLeaving || voters.contains(self) ? voters : processes(incumbents),
+                entries,
+                inheritedMillis);
     }
 
     /** A majority of the voters has a group's records. Only members can pass them on, and those that leave have done so. */
@@ -198,7 +209,8 @@ final class Planner {
     /** Returns the first configuration after a cold start or a recovery. */
     static Configuration first(long epoch, List<Entry> entries) {
         List<Process> voters = processes(VoterPlacement.choose(targetVotersFor(entries), List.of(), entries));
-        return new Configuration(epoch, epoch, epoch, targetVotersFor(entries), voters, "", entries, Attributes.NO_ARBITER, 0);
+        return new Configuration(
+                epoch, epoch, epoch, targetVotersFor(entries), voters, "", entries, Attributes.NO_ARBITER, 0);
     }
 
     private static int targetVotersFor(List<Entry> entries) {

@@ -32,7 +32,9 @@ final class Renewals {
 
     /** @param node this one in the tree; null if it has no batches */
     void onConfiguration(Configuration next, long self, MemberTree.@Nullable Node node, RingContext context) {
-        batcher = node == null ? null : new RenewalBatcher(next, node, lease, context.random().nextInt());
+        batcher = node == null
+                ? null
+                : new RenewalBatcher(next, node, lease, context.random().nextInt());
         if (next.votersEpoch() != configuration.votersEpoch() && batcher == null || !holder.isLeased()) renewNow();
         configuration = next;
         process = self;
@@ -61,8 +63,8 @@ final class Renewals {
             renewNanos = now + renewal.nextMillis() * 1_000_000L;
         int nextMillis = Math.clamp((renewNanos - now) / 1_000_000, 0, time.millis());
         for (RenewalBatcher.Request request : batch.requests) {
-            BatchRenewal response =
-                    new BatchRenewal(renewal.epoch(), request.body().round(), batch.grantedBy, batch.maxMillis, nextMillis);
+            BatchRenewal response = new BatchRenewal(
+                    renewal.epoch(), request.body().round(), batch.grantedBy, batch.maxMillis, nextMillis);
             if (request.from().equals(context.node().self().address())) {
                 CoverageProbe.RENEWAL_BATCHED.hit();
                 lease.onRenewal(response, now);
@@ -109,7 +111,8 @@ final class Renewals {
         }
         Renew renew = new Renew(configuration.epoch(), process, round, report);
         for (int index = 0; index < configuration.voters().size(); index++)
-            if (isNew || !hasAnswered(index)) context.send(configuration.voters().get(index).name(), renew);
+            if (isNew || !hasAnswered(index))
+                context.send(configuration.voters().get(index).name(), renew);
         if (!reachesQuorum || isNew && configuration.voterIndex(process) >= 0)
             contactOutsider(renew, reachesQuorum, members, context);
     }
@@ -133,7 +136,12 @@ final class Renewals {
     private boolean isRenewed() {
         int answers = 0;
         for (int index = 0; index < configuration.voters().size(); index++) if (hasAnswered(index)) answers++;
-        return answers >= Math.max(1, Math.min(configuration.leaseQuorum(), configuration.voters().size()));
+        return answers
+                >= Math.max(
+                        1,
+                        Math.min(
+                                configuration.leaseQuorum(),
+                                configuration.voters().size()));
     }
 
     /** Compares epochs with a random member, which may know a newer configuration that has none of these voters. */
@@ -147,6 +155,7 @@ final class Renewals {
     }
 
     long nextDeadlineNanos() {
-        return Math.min(Math.min(renewNanos, retryNanos), batcher == null ? Long.MAX_VALUE : batcher.nextDeadlineNanos());
+        return Math.min(
+                Math.min(renewNanos, retryNanos), batcher == null ? Long.MAX_VALUE : batcher.nextDeadlineNanos());
     }
 }

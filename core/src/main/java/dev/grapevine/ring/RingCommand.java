@@ -26,7 +26,11 @@ public sealed interface RingCommand extends Command {
      * @param value what was read or written; null if there is no record, or the write was refused
      * @param error why the outcome is unknown; otherwise null
      */
-    record ArbiterResult(String ring, long id, @Nullable String value, @Nullable String error) implements RingCommand {}
+    record ArbiterResult(
+            String ring,
+            long id,
+            @Nullable String value,
+            @Nullable String error) implements RingCommand {}
 
     /** Gives up the keys of one ring for good, but not the lease, so that their state can follow them. */
     record Drain(String ring) implements RingCommand {}

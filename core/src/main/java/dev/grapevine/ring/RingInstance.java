@@ -144,12 +144,19 @@ final class RingInstance {
 
     private @Nullable Warning warningAboutMembers() {
         if (isSuppressed)
-            return new Warning("gives this node no keys for now, because it is often unresponsive: look for pauses and packet loss", false);
-        if (members.misconfiguration(settings.expected(), needsSize) instanceof String text) return new Warning(text, true);
+            return new Warning(
+                    "gives this node no keys for now, because it is often unresponsive: look for pauses and packet loss",
+                    false);
+        if (members.misconfiguration(settings.expected(), needsSize) instanceof String text)
+            return new Warning(text, true);
         if (settings.expected() == 0 && !members.failed().isEmpty())
-            return new Warning("is not exclusive, so keys have a second owner if one of these failed members is only partitioned: "
-                    + RingMembers.list(members.failed()), false);
-        boolean hasOwners = isDraining || goal.weight() > 0 || members.live().stream().anyMatch(member -> member.ring().weight() > 0);
+            return new Warning(
+                    "is not exclusive, so keys have a second owner if one of these failed members is only partitioned: "
+                            + RingMembers.list(members.failed()),
+                    false);
+        boolean hasOwners = isDraining
+                || goal.weight() > 0
+                || members.live().stream().anyMatch(member -> member.ring().weight() > 0);
         return hasOwners ? null : new Warning("has no owners: no live member has its tag and a weight above 0", true);
     }
 
@@ -169,7 +176,9 @@ final class RingInstance {
                 holdings.owned(),
                 holdings.revocation(),
                 ownership.isStable(),
-                hasLeft() ? "this node has left" : ownership.obstacle() instanceof Obstacle obstacle ? obstacle.text() : "",
+                hasLeft()
+                        ? "this node has left"
+                        : ownership.obstacle() instanceof Obstacle obstacle ? obstacle.text() : "",
                 warning != null ? warning.text : Objects.toString(ownership.warning(), ""),
                 warning == null || warning.needsOperator,
                 Objects.toString(ownership.arbiterFailure(), ""));

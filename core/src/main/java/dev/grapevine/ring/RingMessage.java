@@ -107,7 +107,13 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param endsEpoch see {@link RingCommand.EndEpoch}
      */
     record Report(
-            String joinAs, int weight, Attributes attributes, boolean isReleased, boolean isLeaving, boolean isCutOff, boolean endsEpoch)
+            String joinAs,
+            int weight,
+            Attributes attributes,
+            boolean isReleased,
+            boolean isLeaving,
+            boolean isCutOff,
+            boolean endsEpoch)
             implements Encodable {
         static final Report PROTOTYPE = new Report("", 0, Attributes.PROTOTYPE, false, false, false, false);
 
@@ -128,11 +134,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     record Renew(long epoch, long process, int round, Report report) implements Body {
         @Override
         public Renew visitFields(Fields f) {
-            return new Renew(
-                    counter(epoch, f),
-                    f.i64(process),
-                    f.i32(round),
-                    report.visitFields(f));
+            return new Renew(counter(epoch, f), f.i64(process), f.i32(round), report.visitFields(f));
         }
     }
 
@@ -161,8 +163,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param members their positions among the {@link Configuration#nonVoters}
      * @param released those that report {@link Report#isReleased}
      */
-    record BatchRenew(long epoch, long fingerprint, int round, BitSet members, BitSet released)
-            implements Body {
+    record BatchRenew(long epoch, long fingerprint, int round, BitSet members, BitSet released) implements Body {
         @Override
         public BatchRenew visitFields(Fields f) {
             return new BatchRenew(
@@ -181,8 +182,7 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
      * @param maxMillis the least {@link Renewal#maxMillis} of those voters
      * @param nextMillis the time until the parent renews again; 0 from a voter
      */
-    record BatchRenewal(long epoch, int round, int grantedBy, int maxMillis, int nextMillis)
-            implements Body {
+    record BatchRenewal(long epoch, int round, int grantedBy, int maxMillis, int nextMillis) implements Body {
         @Override
         public BatchRenewal visitFields(Fields f) {
             return new BatchRenewal(
@@ -246,7 +246,8 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
         void announce(Configuration current, RingContext context) {
             if (!evicted.isEmpty()) CoverageProbe.MEMBER_EVICTED.hit();
             Configuration chosen = next.applyTo(current);
-            Set<String> members = new TreeSet<>(chosen.nonVoters(context.limits()).top());
+            Set<String> members =
+                    new TreeSet<>(chosen.nonVoters(context.limits()).top());
             for (Configuration configuration : List.of(current, chosen))
                 for (Process voter : configuration.voters()) members.add(voter.name());
             for (Entry entry : current.entries())
@@ -358,7 +359,8 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     record Poll(long id, long epoch, long nextEpoch, int arbiter) implements Body {
         @Override
         public Poll visitFields(Fields f) {
-            return new Poll(f.i64(id), counter(epoch, f), counter(nextEpoch, f), f.varint(arbiter, 0, Attributes.MAX_ARBITER));
+            return new Poll(
+                    f.i64(id), counter(epoch, f), counter(nextEpoch, f), f.varint(arbiter, 0, Attributes.MAX_ARBITER));
         }
     }
 

@@ -53,7 +53,8 @@ final class StoreProposer implements Proposer {
     private long notBeforeNanos;
     private long minoritySinceNanos = Long.MAX_VALUE;
 
-    StoreProposer(Configuration current, int index, Voter voter, MemberLease lease, Planner planner, StoreRegister store) {
+    StoreProposer(
+            Configuration current, int index, Voter voter, MemberLease lease, Planner planner, StoreRegister store) {
         this.current = current;
         this.index = index;
         this.voter = voter;
@@ -73,7 +74,8 @@ final class StoreProposer implements Proposer {
     public void onMessage(Address from, RingMessage.Consensus message, RingContext context) {
         if (message instanceof Accept accept) onAccept(from, accept, context);
         else if (message instanceof Accepted ack && state instanceof Replicating replicating)
-            if (ack.ballot() == replicating.accept.ballot()) replicating.awaited.removeIf(other -> other.id() == ack.voter());
+            if (ack.ballot() == replicating.accept.ballot())
+                replicating.awaited.removeIf(other -> other.id() == ack.voter());
     }
 
     private void onAccept(Address from, Accept accept, RingContext context) {
@@ -108,7 +110,9 @@ final class StoreProposer implements Proposer {
         if (!(state instanceof Superseded)) CoverageProbe.VOTER_DEPOSED.hit();
         state = new Superseded();
         Accept chosen = accepted.remove(store.client.record().leader());
-        if (chosen == null || chosen.proposal().next().changes().epoch() != store.client.record().epoch()) return;
+        if (chosen == null
+                || chosen.proposal().next().changes().epoch()
+                        != store.client.record().epoch()) return;
         CoverageProbe.CONFIGURATION_LEARNED_FROM_STORE.hit();
         chosen.proposal().announce(current, context);
     }
@@ -129,8 +133,10 @@ final class StoreProposer implements Proposer {
     private @Nullable Proposal plan(long now) {
         Set<Long> silent = silent(now);
         // In a partition the larger side should win, and its voters miss this node no later than it misses them.
-        minoritySinceNanos = 2 * silent.size() > current.voters().size() ? Math.min(minoritySinceNanos, now) : Long.MAX_VALUE;
-        if (now - minoritySinceNanos >= 0 && now - minoritySinceNanos < lease.time().silenceNanos() / 4) {
+        minoritySinceNanos =
+                2 * silent.size() > current.voters().size() ? Math.min(minoritySinceNanos, now) : Long.MAX_VALUE;
+        if (now - minoritySinceNanos >= 0
+                && now - minoritySinceNanos < lease.time().silenceNanos() / 4) {
             state = new Waiting(minoritySinceNanos + lease.time().silenceNanos() / 4);
             return null;
         }
@@ -140,7 +146,8 @@ final class StoreProposer implements Proposer {
             Set<Long> expired = new TreeSet<>(voter.expired(now));
             expired.remove(self().id());
             int inheritedMillis = voter.hasOutlastedInherited(now) ? 0 : current.inheritedMillis();
-            Configuration next = planner.planWithArbiter(self(), expired, Set.copyOf(voter.overdue(now)), silent, inheritedMillis);
+            Configuration next =
+                    planner.planWithArbiter(self(), expired, Set.copyOf(voter.overdue(now)), silent, inheritedMillis);
             if (next != null && (mustLead || planner.differs(next)))
                 return new Proposal(ConfigurationDelta.between(current, next.ledBy(self())), List.copyOf(expired));
         }
@@ -182,7 +189,8 @@ final class StoreProposer implements Proposer {
         if (replicating.awaited.isEmpty() && voter.evict(proposal.evicted(), now)) {
             state = new Writing();
             store.write(proposal);
-        } else if (replicating.awaited.isEmpty() || replicating.awaited.stream().anyMatch(other -> silent(now).contains(other.id())))
+        } else if (replicating.awaited.isEmpty()
+                || replicating.awaited.stream().anyMatch(other -> silent(now).contains(other.id())))
             state = new Idle(now);
         else if (now >= replicating.retryNanos) {
             for (Process other : replicating.awaited) context.send(other.name(), replicating.accept);

@@ -34,7 +34,8 @@ final class StoreRegister {
      *
      * @param replaces the one value that it may replace; null for any that belongs to the present configuration
      */
-    private record Writing(Proposal proposal, Configuration next, @Nullable ArbiterRecord replaces) implements State {}
+    private record Writing(
+            Proposal proposal, Configuration next, @Nullable ArbiterRecord replaces) implements State {}
 
     final ArbiterClient client = new ArbiterClient();
     private final RingSettings settings;
@@ -95,7 +96,8 @@ final class StoreRegister {
     void advance(boolean isOutside, boolean isLeased, RingMembers members, RingContext context) {
         long now = context.nowNanos();
         if (state instanceof Writing writing) checkOutcome(writing, context);
-        long replaceNanos = isLeased && configuration.hasArbiter() && !votes() ? replaceVoters(context) : Long.MAX_VALUE;
+        long replaceNanos =
+                isLeased && configuration.hasArbiter() && !votes() ? replaceVoters(context) : Long.MAX_VALUE;
         if (client.isCurrent() && client.endedNanos() >= readNanos) readNanos = Long.MAX_VALUE;
         boolean leads = configuration.hasArbiter() && configuration.leader() == process && isOurs();
         long callNanos = isWriting() || isOutside && client.isAbsent()
@@ -113,7 +115,8 @@ final class StoreRegister {
     /** Voters read only to report an arbiter that they cannot reach before they need it. */
     private long nextPollNanos(boolean isOutside, RingMembers members) {
         boolean isUnknown = !configuration.hasArbiter() && id() == Attributes.UNKNOWN_ARBITER;
-        if (!isOutside && !isUnknown) return votes() ? client.endedNanos() + lease.time().durationNanos() : Long.MAX_VALUE;
+        if (!isOutside && !isUnknown)
+            return votes() ? client.endedNanos() + lease.time().durationNanos() : Long.MAX_VALUE;
         if (client.endedNanos() < 0 || client.isAbsent()) return 0;
         boolean isJoining = id() == configuration.arbiter() && !mayJoin();
         long intervalNanos = isJoining ? MemberLease.RETRY_NANOS : MAX_HEARTBEAT_NANOS;
@@ -125,14 +128,21 @@ final class StoreRegister {
         if (!client.isCurrent()) client.read(context);
         else if (state instanceof Writing(Proposal proposal, Configuration next, ArbiterRecord replaces)) {
             // The present configuration grants leases until its voters learn of this write, so its grace period holds.
-            int grace = Math.max(graceMillis(next), replaces == null ? client.record().graceMillis() : 0);
+            int grace = Math.max(
+                    graceMillis(next), replaces == null ? client.record().graceMillis() : 0);
             client.write(
-                    new ArbiterRecord(next.arbiter(), next.epoch(), process, next.entries().isEmpty() ? 0 : grace, nonce),
+                    new ArbiterRecord(
+                            next.arbiter(),
+                            next.epoch(),
+                            process,
+                            next.entries().isEmpty() ? 0 : grace,
+                            nonce),
                     context);
         } else if (leads) {
             heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
             client.write(
-                    new ArbiterRecord(configuration.arbiter(), configuration.epoch(), process, graceMillis(configuration), nonce),
+                    new ArbiterRecord(
+                            configuration.arbiter(), configuration.epoch(), process, graceMillis(configuration), nonce),
                     context);
         } else if (client.isAbsent()) {
             // It may have been deleted under a running ring, whose leader rewrites it within a lease.
@@ -148,10 +158,11 @@ final class StoreRegister {
         state = new Idle();
         if (!isChosen) return;
         heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
-        if (writing.replaces == null || writing.proposal.next().isWhole()) writing.proposal.announce(configuration, context);
+        if (writing.replaces == null || writing.proposal.next().isWhole())
+            writing.proposal.announce(configuration, context);
         else
             for (Entry entry : writing.next.entries()) // their leases are about to end
-                context.send(entry.name(), new Commit(List.of(writing.proposal.next())));
+            context.send(entry.name(), new Commit(List.of(writing.proposal.next())));
     }
 
     /**
@@ -212,7 +223,8 @@ final class StoreRegister {
         boolean isCopy = client.record().epoch() == configuration.epoch()
                 && lease.leaderAuthority().askedNanos() >= client.firstSeenNanos()
                 && lease.leaderAuthority().untilNanos() > expiryNanos();
-        return !isCopy && client.record().epoch() >= Math.max(1, configuration.epoch())
+        return !isCopy
+                && client.record().epoch() >= Math.max(1, configuration.epoch())
                 && (configuration.epoch() == 0 || configuration.arbiter() == id());
     }
 
@@ -226,9 +238,11 @@ final class StoreRegister {
     /** Returns why this node cannot take over now; null if it can. */
     @Nullable
     Obstacle obstacle(long nowNanos) {
-        if (!client.isCurrent() && client.failure() instanceof String failure) return new Obstacle.ArbiterFails(failure);
+        if (!client.isCurrent() && client.failure() instanceof String failure)
+            return new Obstacle.ArbiterFails(failure);
         if (nowNanos >= expiryNanos()) return null;
-        boolean isLive = client.hasSeenWrites(id()) && client.endedNanos() - client.firstSeenNanos() < 2 * MAX_HEARTBEAT_NANOS;
+        boolean isLive =
+                client.hasSeenWrites(id()) && client.endedNanos() - client.firstSeenNanos() < 2 * MAX_HEARTBEAT_NANOS;
         return isLive ? Obstacle.Plain.RUNS_ELSEWHERE : Obstacle.Plain.GRACE_PERIOD;
     }
 
@@ -244,7 +258,8 @@ final class StoreRegister {
 
     /** Returns whether the leader has used up half of its grace period, so that another voter should lead. */
     boolean isLeaderFailing(long nowNanos) {
-        return configuration.leader() != process && lease.leaderAuthority().untilNanos() - nowNanos < minGraceMillis * 500_000L;
+        return configuration.leader() != process
+                && lease.leaderAuthority().untilNanos() - nowNanos < minGraceMillis * 500_000L;
     }
 
     long nextDeadlineNanos() {

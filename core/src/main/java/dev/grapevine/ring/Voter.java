@@ -90,7 +90,8 @@ final class Voter {
     }
 
     private long expiryNanos(long process, long lastGrantNanos) {
-        return Math.max(Math.max(lastGrantNanos, sinceNanos) + leaseTime(process).promiseNanos(), inheritedNanos());
+        return Math.max(
+                Math.max(lastGrantNanos, sinceNanos) + leaseTime(process).promiseNanos(), inheritedNanos());
     }
 
     private long inheritedNanos() {
@@ -155,7 +156,8 @@ final class Voter {
 
     private Promise promise(long ballot, long nowNanos) {
         Invariant.check(acceptedBallot <= promisedBallot, "a voter has promised the ballot that it has accepted");
-        return new Promise(configuration.epoch(), ballot, id, acceptedBallot, accepted, expired(nowNanos), overdue(nowNanos));
+        return new Promise(
+                configuration.epoch(), ballot, id, acceptedBallot, accepted, expired(nowNanos), overdue(nowNanos));
     }
 
     /** Returns null while a lease of an evicted process still runs; the proposer retries. */

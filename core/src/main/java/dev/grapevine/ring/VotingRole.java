@@ -21,7 +21,13 @@ final class VotingRole {
     private final Planner planner;
     private final MemberTree nonVoters;
 
-    VotingRole(Configuration configuration, int index, Voter voter, MemberLease lease, @Nullable StoreRegister store, RingContext context) {
+    VotingRole(
+            Configuration configuration,
+            int index,
+            Voter voter,
+            MemberLease lease,
+            @Nullable StoreRegister store,
+            RingContext context) {
         this.configuration = configuration;
         this.index = index;
         this.voter = voter;
@@ -37,10 +43,12 @@ final class VotingRole {
     boolean onRenew(Renew renew, RingContext context) {
         Report report = renew.report();
         boolean hasEntry = voter.hasEntry(renew.process());
-        boolean isNew = (hasEntry || configuration.voterIndex(renew.process()) >= 0) && planner.onReport(renew.process(), report);
+        boolean isNew = (hasEntry || configuration.voterIndex(renew.process()) >= 0)
+                && planner.onReport(renew.process(), report);
         // Only known members can join, which also bounds the memory.
-        if (!hasEntry && report.weight() != OwnershipStrategy.ABSENT && context.node().member(report.joinAs()) != null)
-            isNew |= planner.onJoin(renew.process(), report);
+        if (!hasEntry
+                && report.weight() != OwnershipStrategy.ABSENT
+                && context.node().member(report.joinAs()) != null) isNew |= planner.onJoin(renew.process(), report);
         if (isNew) onNews(context);
         return grant(renew.process(), context);
     }
@@ -60,7 +68,8 @@ final class VotingRole {
     }
 
     private void onNews(RingContext context) {
-        proposer.checkBy(context.nowNanos() + BATCH_NANOS + configuration.entries().size() * BATCH_NANOS_PER_ENTRY);
+        proposer.checkBy(
+                context.nowNanos() + BATCH_NANOS + configuration.entries().size() * BATCH_NANOS_PER_ENTRY);
     }
 
     /** With an arbiter, the record keeps the tokens growing, and one failing disk must not stop all leases. */

@@ -33,7 +33,8 @@ final class MessageCodec {
     private static final Address ADDRESS = Address.loopback(1);
     private static final Member MEMBER = new Member("-", 0, 0, Status.ALIVE, ADDRESS, Tags.NONE, 1, 1);
     private static final OpenRing RING = new OpenRing(0, 0, 0, false);
-    private static final int UNSTEADY = OpenRing.MAX_WEIGHT + 1; // added to the weight, so that steady members pay no byte
+    private static final int UNSTEADY =
+            OpenRing.MAX_WEIGHT + 1; // added to the weight, so that steady members pay no byte
     private static final int HAS_RINGS = 0x80; // in a member's status byte
     private static final int HAS_ALTERNATE = 0x40;
     private static final int STATUS_MASK = 0x3F;

@@ -19,7 +19,15 @@ class ConfigurationDeltaTest {
 
     private static Configuration configuration(long epoch, long votersEpoch, Stream<Entry> entries) {
         return new Configuration(
-                epoch, 1, votersEpoch, 3, List.of(new Process("v", votersEpoch)), "", entries.toList(), Attributes.NO_ARBITER, 0);
+                epoch,
+                1,
+                votersEpoch,
+                3,
+                List.of(new Process("v", votersEpoch)),
+                "",
+                entries.toList(),
+                Attributes.NO_ARBITER,
+                0);
     }
 
     private static Configuration draw(long epoch, SplittableRandom random) {

@@ -243,7 +243,8 @@ class LeaseOwnershipTest {
         for (; context.nowNanos < 2 * LeaseTime.DEFAULT.durationNanos(); context.nowNanos += MemberLease.RETRY_NANOS) {
             advance();
             String record = new ArbiterRecord(77, 1, 1, 54_000, context.arbiterCalls).format();
-            ownership.onArbiterResult(new RingCommand.ArbiterResult("", context.arbiterCalls, record, null), context.nowNanos);
+            ownership.onArbiterResult(
+                    new RingCommand.ArbiterResult("", context.arbiterCalls, record, null), context.nowNanos);
         }
         assertThat(context.arbiterCalls).isEqualTo(2);
     }

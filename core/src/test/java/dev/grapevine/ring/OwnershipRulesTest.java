@@ -63,7 +63,9 @@ class OwnershipRulesTest {
     void aRepeatedPrepareGetsItsPromiseAgain() {
         Voter voter = new Voter(1);
         voter.onConfiguration(
-                new Configuration(1, 1, 1, 1, List.of(new Process("a", 1)), "", List.of(), Attributes.NO_ARBITER, 0), 1, 0);
+                new Configuration(1, 1, 1, 1, List.of(new Process("a", 1)), "", List.of(), Attributes.NO_ARBITER, 0),
+                1,
+                0);
         voter.onPrepare(new RingMessage.Prepare(1, 7), 0);
         assertThat(voter.onPrepare(new RingMessage.Prepare(1, 7), 0)).isInstanceOf(RingMessage.Promise.class);
     }

@@ -56,7 +56,8 @@ class QuorumRecoveryTest {
 
     private void report(Kind kind, Status status, int id) {
         Evidence evidence = new Evidence(0, status, 0, "n" + id, List.of(), List.of(), 0, null, 0, "");
-        recovery.departures.onMemberChanged(new MemberChanged(kind, Members.member(id, 1000, 0, status), null, evidence));
+        recovery.departures.onMemberChanged(
+                new MemberChanged(kind, Members.member(id, 1000, 0, status), null, evidence));
     }
 
     /** Waits for the next poll, and lets the processes reply. Process 13 is the successor of process 3, and so on. */
