@@ -37,7 +37,8 @@ final class JobRecordCalls implements ArbiterJobStore.Calls {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // each outcome is handled
-    private <T> void call(Supplier<CompletableFuture<T>> call, Function<T, Result> toResult, Consumer<Result> onResult) {
+    private <T> void call(
+            Supplier<CompletableFuture<T>> call, Function<T, Result> toResult, Consumer<Result> onResult) {
         runner.later(() -> call.get()
                 .whenCompleteAsync(
                         (value, error) -> runner.run(

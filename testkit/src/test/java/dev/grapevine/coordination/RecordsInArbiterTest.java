@@ -110,7 +110,8 @@ class RecordsInArbiterTest {
     private static void assertAStopLosesNothing(SimulatedCluster cluster, Runnable stop, Runnable start) {
         new Store(cluster);
         List<JobRun> purges = schedule(cluster, "purge", EVERY_FIVE_SECONDS, JobOptions.DEFAULT);
-        List<JobRun> invoices = schedule(cluster, "invoices", dailyAt(now(cluster).plusSeconds(10)), JobOptions.DEFAULT);
+        List<JobRun> invoices =
+                schedule(cluster, "invoices", dailyAt(now(cluster).plusSeconds(10)), JobOptions.DEFAULT);
         group(cluster, 0).jobs().pause("purge").join();
         stop.run();
         purges.clear();
@@ -247,6 +248,21 @@ class RecordsInArbiterTest {
         store.beforeJobCall = member -> {};
         cluster.runFor(ofSeconds(12));
         assertEachOccurrenceRanOnce(cluster, runs);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aRunCostsTwoCallsOfASlowStore(SimulatedCluster cluster) {
+        Store store = new Store(cluster);
+        List<JobRun> runs = schedule(cluster, "j", Schedule.fixedRate(ofSeconds(23)), JobOptions.DEFAULT);
+        List<Integer> calls = new ArrayList<>();
+        cluster.runFor(ofSeconds(1));
+        runs.clear();
+        store.beforeJobCall = member -> {
+            cluster.runFor(ofSeconds(9));
+            calls.add(member);
+        };
+        cluster.eventually("four runs", ofSeconds(105), () -> runs.size() == 4);
+        assertThat(calls).as("four claims and three outcomes").hasSize(7);
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)

@@ -86,6 +86,8 @@ public final class JobMachine {
     void check() {
         if (phase != Phase.IDLE || isStopped || table.isSuspended || !table.store.isReady() || !group.hasLease())
             return;
+        // What the store lacked may only have been on its way there.
+        needsRepair = !storeError.isEmpty() || needsRepair && table.isStoreBehind(name);
         if (needsRepair || !isLoaded()) {
             if (group.nowNanos >= loadNanos) load();
             return;
@@ -148,7 +150,6 @@ public final class JobMachine {
     }
 
     private void onStoreFailed(Failure failure) {
-        needsRepair = true;
         storeError = failure.message();
         loadNanos = group.nowNanos + StoreRetries.DELAY_NANOS;
     }

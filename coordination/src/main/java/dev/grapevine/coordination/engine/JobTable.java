@@ -87,6 +87,10 @@ public final class JobTable {
         else onDone.run();
     }
 
+    boolean isStoreBehind(String job) {
+        return keysOf(job).stream().anyMatch(this::isAheadOfStore);
+    }
+
     private boolean isAheadOfStore(String key) {
         return registers.get(key).isNewerThan(store.get(key));
     }
@@ -165,6 +169,6 @@ public final class JobTable {
         if (++seconds % REPAIR_SECONDS != 0 || !group.hasLease() || !store.isReady()) return;
         // A write to the store may have failed, died with its writer, or lost against an earlier one.
         for (JobMachine job : jobs.values())
-            if (keysOf(job.name).stream().anyMatch(this::isAheadOfStore) && job.standby.isFirst()) job.repairStore();
+            if (isStoreBehind(job.name) && job.standby.isFirst()) job.repairStore();
     }
 }
