@@ -218,8 +218,8 @@ inline takeKey() {
         anotherTakes(latest);
         assert(!(REACH_EVICTION_BY_NEW_VOTERS && has(evictions, latest) && at[latest - 1].votersEpoch > 1))
     /* Rule 4, as in Handoff.available: the release is in the configuration... */
-    :: hasEntry(latest) && current.rivalSince > 0
-        && (current.released >= current.rivalSince || WITHOUT_WAITING_FOR_RELEASE) ->
+    :: hasEntry(latest) && current.rivalSince > 0 &&
+        (current.released >= current.rivalSince || WITHOUT_WAITING_FOR_RELEASE) ->
         anotherTakes(latest);
         assert(!REACH_HAND_OFF)
     :: else
