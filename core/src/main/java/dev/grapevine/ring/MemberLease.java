@@ -151,6 +151,12 @@ final class MemberLease {
         return sorted.length == 0 ? 0 : sorted[sorted.length / 2];
     }
 
+    /** Returns when to ask again. With an arbiter every voter must answer, so a lost packet weighs more. */
+    long retryNanos(long nowNanos) {
+        boolean isUrgent = configuration.hasArbiter() && nowNanos < until.nanos();
+        return nowNanos + (isUrgent ? Math.min(RETRY_NANOS, RETRY_NANOS / 3 + roundTripNanos()) : RETRY_NANOS);
+    }
+
     LeaseTime time() {
         return time;
     }

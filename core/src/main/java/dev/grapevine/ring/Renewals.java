@@ -102,7 +102,7 @@ final class Renewals {
             retryNanos = Long.MAX_VALUE;
             return;
         }
-        retryNanos = now + MemberLease.RETRY_NANOS;
+        retryNanos = lease.retryNanos(now);
         int round = lease.startRound(context);
         if (batcher != null && isBatched) {
             batcher.renew(round, report.isReleased(), context);

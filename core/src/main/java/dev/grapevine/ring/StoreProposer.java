@@ -194,7 +194,7 @@ final class StoreProposer implements Proposer {
             state = new Idle(now);
         else if (now >= replicating.retryNanos) {
             for (Process other : replicating.awaited) context.send(other.name(), replicating.accept);
-            state = new Replicating(replicating.accept, replicating.awaited, now + MemberLease.RETRY_NANOS);
+            state = new Replicating(replicating.accept, replicating.awaited, lease.retryNanos(now));
         }
     }
 

@@ -22,6 +22,9 @@ final class Quorums {
     /** A wall clock that was set back so shortly before a suspend may hide it. */
     private static final double HIDING_SECONDS = 10;
 
+    /** A newcomer joins the cluster, and then fetches the configuration of a running ring. */
+    private static final double MEETING_SECONDS = 2;
+
     private Quorums() {}
 
     /** Returns the participants that ran just before a time. */
@@ -115,7 +118,18 @@ final class Quorums {
                 > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
         boolean hasNoArbiter =
                 recent.stream().noneMatch(instance -> instance.pod().hasArbiter());
-        return Excuse.SECOND_COLD_START.applies(checks, hasNoArbiter && hasWaited && hasSurplus)
+        // A member with an arbiter that has no record needs no majority, unless it has a size and misses a seed.
+        boolean mayStartAlone = history.had(since, at, Cause.UNLISTED_PODS)
+                || recent.stream().anyMatch(instance -> expected(instance) == 1);
+        boolean haveDifferentArbiters = !hasNoArbiter
+                && (history.had(since, at, Cause.MISCONFIGURATION)
+                        || recent.stream().anyMatch(instance -> !instance.pod().hasArbiter()));
+        return Excuse.SECOND_COLD_START.applies(
+                        checks,
+                        hasNoArbiter && hasWaited && hasSurplus
+                                || haveDifferentArbiters
+                                        && (mayStartAlone || hasWaited && hasSurplus)
+                                        && recent.stream().anyMatch(instance -> instance.startedAt() >= since && mayHaveMissedTheRing(history, instance)))
                 || Excuse.HIDDEN_SUSPEND.applies(checks, hidesASuspend(history, since, at));
     }
 
@@ -130,6 +144,12 @@ final class Quorums {
                                 history.setup().reapFailedAfter());
         return recentParticipants(history, at)
                 .anyMatch(instance -> instance.startedAt() >= since && instance.startedAt() + timeout <= at);
+    }
+
+    private static boolean mayHaveMissedTheRing(History history, Instance newcomer) {
+        double at = newcomer.startedAt() + MEETING_SECONDS;
+        return wasSeparated(history, newcomer.startedAt(), at)
+                || RingInvariants.leased(history).stream().anyMatch(key -> !Tenure.isHeld(key.tenures(), at, owner -> true));
     }
 
     private static boolean hidesASuspend(History history, double from, double to) {
