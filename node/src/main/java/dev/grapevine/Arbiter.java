@@ -4,8 +4,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compare-and-set records in a store that the members share. They let an exclusive {@link Ring} resume after it has
- * lost its majority; see {@link Grapevine.Builder#arbiter}. The module {@code grapevine-seeds} has arbiters for
+ * Compare-and-set records in a store that the members share. They let an exclusive {@link Ring} run without a
+ * majority; see {@link Grapevine.Builder#arbiter}. The module {@code grapevine-seeds} has arbiters for
  * Kubernetes Leases and JDBC.
  *
  * <p>Both methods must be linearizable: a cache or an asynchronous replica can give a key two owners. They may block,

@@ -462,8 +462,9 @@ public interface Grapevine extends AutoCloseable {
 
         /**
          * Sets the arbiter of this node's exclusive rings, the same on every member; there is none by default. With one,
-         * a ring resumes after it has lost its majority, shrinks down to one member, and keeps its fencing tokens growing
-         * across a full stop. In return it depends on the arbiter while a member is missing, or all run on one host.
+         * a ring needs no majority, runs with any number of members, and keeps its fencing tokens growing across a full
+         * stop. In return it needs the arbiter to admit or drop a member, and after its {@linkplain
+         * RingOptions#withGracePeriod grace period}.
          */
         Builder arbiter(Arbiter arbiter);
 

@@ -83,7 +83,7 @@ public final class RingOptions {
     /**
      * Returns a copy with another grace period; the default is 54 s. For that long, two or more connected members keep their
      * keys while the {@link Arbiter} is down. After all members have crashed, new ones wait 1.1 times as long, which allows
-     * for clock drift. A grace period below two lease times counts as two lease times. Without an arbiter it has no effect.
+     * for clock drift. It is never less than the lease time plus 4 s. Without an arbiter it has no effect.
      *
      * @param period from zero to an hour
      * @throws IllegalArgumentException if it is outside that range, or the ring is not exclusive
