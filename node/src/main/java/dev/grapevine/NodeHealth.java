@@ -75,7 +75,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         HANDOFF_STALLED(Feature.RINGS, "jcmd PID Thread.print"),
         /** A ring has a {@linkplain Ring#configWarning warning}: its members have different options, or keys stay without an owner. */
         RING_DEGRADED(Feature.RINGS, "grapevine rings --addr ADDRESS"),
-        /** Calls of the {@link Arbiter} fail, so an exclusive ring stops after its grace period, or if a member goes missing. */
+        /** Calls of the {@link Arbiter} fail or are slow, so an exclusive ring stops after its grace period, or if a member goes missing. */
         ARBITER_FAILING(Feature.ARBITER, "grapevine rings --addr ADDRESS"),
         /** The last poll of a {@link SeedProvider}, at most 40 s ago, has failed or found nobody. */
         SEEDS_FAILING(Feature.SEEDS, "grapevine health --all --addr ADDRESS"),

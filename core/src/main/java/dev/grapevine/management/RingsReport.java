@@ -16,6 +16,7 @@ public record RingsReport(String node, List<RingInfo> rings, Map<String, String>
      * @param status {@code running}, {@code rebalancing}, {@code degraded} if it is unavailable on some members, {@code stopped} if on all that answered, or {@code unknown}
      * @param expected its normal size if it is exclusive, otherwise 0
      * @param quorum the number of voters that a lease takes; 0 if it is not exclusive or has never run
+     * @param arbiter whether it runs with an arbiter, so that its size does not matter and any one voter can drop the others
      * @param ownedShare the sum of the members' shares; below 1 if keys have no known owner
      * @param problems why it is unavailable, and warnings
      * @param keyOwners the members that own the requested key now, with their fencing tokens; 0 if it is not exclusive
@@ -25,6 +26,7 @@ public record RingsReport(String node, List<RingInfo> rings, Map<String, String>
             String status,
             int expected,
             int quorum,
+            boolean arbiter,
             double ownedShare,
             List<RingMember> members,
             List<String> problems,

@@ -25,18 +25,25 @@ final class ArbiterClient {
     /** @param isOfWrite a store may take reads but no writes, so a read does not end this failure */
     private record Failure(String text, boolean isOfWrite) {}
 
+    private final long slowNanos;
     private @Nullable Call call;
     private long lastCallId;
     private Outcome outcome = Outcome.FAILED;
     private @Nullable Failure failure;
     private long endedNanos = -BACKOFF_NANOS; // of the last call
     private long latencyNanos;
+    private int slowCalls; // in a row
 
     private @Nullable String text;
     private ArbiterRecord record = ArbiterRecord.NONE;
     private long firstSeenNanos;
     private int liveId = Attributes.NO_ARBITER;
     private Deadline authority = Deadline.PAST;
+
+    /** @param slowNanos a store whose calls take longer is reported */
+    ArbiterClient(long slowNanos) {
+        this.slowNanos = slowNanos;
+    }
 
     void read(RingContext context) {
         start(null, context);
@@ -66,6 +73,8 @@ final class ArbiterClient {
         String value = result.value();
         ArbiterRecord parsed = value == null ? ArbiterRecord.NONE : ArbiterRecord.parse(value);
         boolean isWrite = ended.written != null;
+        if (nowNanos - ended.started.nanos() > slowNanos && result.error() == null) slowCalls++;
+        else if (outcome != Outcome.REFUSED) slowCalls = 0; // the read between two writes says nothing about them
         boolean hasChanged = !Objects.equals(value, text);
         if (result.error() != null) fail(result.error(), isWrite);
         else if (isWrite && value == null) outcome = Outcome.REFUSED;
@@ -140,8 +149,17 @@ final class ArbiterClient {
         return failure == null ? null : failure.text;
     }
 
+    /** Returns what an operator should know; null if the store works well. One slow call may be this node's own pause. */
+    @Nullable
+    String problem() {
+        if (failure != null || slowCalls < 2) return failure();
+        return "the arbiter is slow: its calls take more than " + slowNanos / 1_000_000
+                + " ms, so keys move late and a crash can cost the other members their leases";
+    }
+
     /** Forgets a failure, for a node that makes no more calls and so cannot tell when it ends. */
     void forgetFailure() {
         failure = null;
+        slowCalls = 0;
     }
 }

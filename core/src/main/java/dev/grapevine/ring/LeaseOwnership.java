@@ -440,7 +440,7 @@ final class LeaseOwnership implements OwnershipStrategy {
 
     @Override
     public @Nullable String arbiterFailure() {
-        return store == null ? null : store.client.failure();
+        return store == null ? null : store.client.problem();
     }
 
     @Override
@@ -458,6 +458,7 @@ final class LeaseOwnership implements OwnershipStrategy {
                 ring,
                 configuration.epoch(),
                 configuration.epoch() == 0 ? 0 : configuration.leaseQuorum(),
+                configuration.epoch() == 0 ? store != null : configuration.hasArbiter(),
                 configuration.voters().stream().map(Process::name).toList(),
                 recovery.departures.remaining());
     }

@@ -74,7 +74,7 @@ sealed interface OwnershipStrategy permits LeaseOwnership, ClaimOwnership {
     Obstacle obstacle();
 
     default RingView view(String ring) {
-        return new RingView(ring, 0, 0, List.of(), List.of());
+        return new RingView(ring, 0, 0, false, List.of(), List.of());
     }
 
     default GroupView groupView() {

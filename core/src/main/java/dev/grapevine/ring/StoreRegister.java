@@ -37,7 +37,7 @@ final class StoreRegister {
     private record Writing(
             Proposal proposal, Configuration next, @Nullable ArbiterRecord replaces) implements State {}
 
-    final ArbiterClient client = new ArbiterClient();
+    final ArbiterClient client;
     private final RingSettings settings;
     private final MemberLease lease;
     private State state = new Idle();
@@ -52,6 +52,7 @@ final class StoreRegister {
     StoreRegister(RingSettings settings, MemberLease lease) {
         this.settings = settings;
         this.lease = lease;
+        client = new ArbiterClient(lease.time().renewNanos());
     }
 
     void onConfiguration(Configuration next, long self) {

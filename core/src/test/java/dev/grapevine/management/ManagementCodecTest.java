@@ -49,7 +49,7 @@ class ManagementCodecTest {
     @Test
     @Tag("slow")
     void everyTruncationAndChangedByteIsDecodedOrRejected() {
-        RingInfo ring = new RingInfo("r", "", 3, 2, 0.5, List.of(), List.of("p"), Map.of("a", Long.MAX_VALUE));
+        RingInfo ring = new RingInfo("r", "", 3, 2, false, 0.5, List.of(), List.of("p"), Map.of("a", Long.MAX_VALUE));
         RingsReport report = new RingsReport("a", List.of(ring), Map.of());
         Function<byte[], Object> response = bytes -> ManagementCodec.decodeResponse(new Rings("", ""), bytes);
         assertThat(response.apply(ManagementCodec.encodeResponse(report))).isEqualTo(report);

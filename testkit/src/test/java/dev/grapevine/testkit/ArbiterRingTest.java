@@ -277,6 +277,7 @@ class ArbiterRingTest extends RingOnPods {
         readTime = Duration.ofMillis(readMillis);
         writeTime = Duration.ofMillis(writeMillis);
         assertKeepsItsLease(30, 0, 1);
+        assertThat(cluster.up()).anyMatch(node -> node.health().reasons().toString().contains("the arbiter is slow"));
         cluster.powerOff(crashed);
         assertOwnedWithin(6 + 5 * writeMillis / 1_000);
         assertKeepsItsLease(120, 1 - crashed);

@@ -70,17 +70,16 @@ public final class RingsCommand extends ManagementCommand {
         page.text(
                 ring.expected() == 0
                         ? "It is not exclusive."
-                        : "It is exclusive among " + Numbers.count(ring.expected(), "member")
-                                + (ring.quorum() == 0
-                                        ? "."
-                                        : ", has " + Numbers.count(voters, "live voter") + " and needs " + ring.quorum()
-                                                + "."));
+                        : ring.arbiter()
+                                ? "It is exclusive with an arbiter, and has " + Numbers.count(voters, "live voter") + "."
+                                : "It is exclusive among " + Numbers.count(ring.expected(), "member")
+                                        + (ring.quorum() == 0 ? "." : ", has " + Numbers.count(voters, "live voter") + " and needs " + ring.quorum() + "."));
         ring.problems().forEach(page::text);
         if (!key.isEmpty() && ring.keyOwners().isEmpty()) page.text("Key " + key + " has no known owner.");
         ring.keyOwners()
                 .forEach((owner, token) -> page.text("Key " + key + " is owned by " + owner
                         + (token == 0 ? "." : ", with the fencing token " + token + ".")));
-        if (!runs(ring)) addAdvice(ring, page);
+        if (!runs(ring) && !ring.arbiter()) addAdvice(ring, page);
     }
 
     private static void addAdvice(RingInfo ring, Page page) {

@@ -66,7 +66,7 @@ record RingReports(MemberList memberList, RingRegistry rings, Supplier<List<Ring
                 .filter(name -> !(members.find(name) instanceof Member member && member.isLive()))
                 .toList();
         return new Part(
-                new RingView(view.ring(), view.epoch(), view.quorum(), view.voters(), absent),
+                new RingView(view.ring(), view.epoch(), view.quorum(), view.arbiter(), view.voters(), absent),
                 ring.options().expectedMembers().orElse(ring.isExclusive() ? 1 : 0),
                 ring.isStable(),
                 ring.ownedShare(),
@@ -107,7 +107,7 @@ record RingReports(MemberList memberList, RingRegistry rings, Supplier<List<Ring
         RingView latest = facts.parts.values().stream()
                 .map(Part::view)
                 .max(Comparator.comparingLong(RingView::epoch))
-                .orElse(new RingView(fallbackName, 0, 0, List.of(), List.of()));
+                .orElse(new RingView(fallbackName, 0, 0, false, List.of(), List.of()));
         Set<String> names = new TreeSet<>(facts.announced.keySet());
         Set<String> problems = new LinkedHashSet<>();
         Map<String, Long> keyOwners = new TreeMap<>();
@@ -131,6 +131,7 @@ record RingReports(MemberList memberList, RingRegistry rings, Supplier<List<Ring
                 status(facts, owned, errors),
                 expected,
                 latest.quorum(),
+                latest.arbiter(),
                 owned,
                 members,
                 List.copyOf(problems),
