@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - id: list
-        run: echo "names=$(scripts/long-runs --list | grep -E '^nightly-|^(seeds|upgrade|release)$' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(scripts/long-runs --list | grep -E '^nightly-|^(seeds|arbiters|upgrade|release)$' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
 
   run:
     needs: parts
@@ -33,8 +33,10 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
-      - if: matrix.part == 'seeds' || matrix.part == 'release'
+      - if: matrix.part == 'seeds' || matrix.part == 'arbiters' || matrix.part == 'release'
         uses: mamba-org/setup-micromamba@v2
+      - if: matrix.part == 'arbiters'
+        run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: scripts/long-runs ${{ matrix.part }}
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v5 # a failure names its seed, which the next night does not repeat

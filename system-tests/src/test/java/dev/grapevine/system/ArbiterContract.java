@@ -67,6 +67,7 @@ final class ArbiterContract {
             }
         }
     }
+
     /** Starts and ends nodes that have the arbiter, and a seed provider. */
     interface Platform {
         Grapevine.Builder schedule(int index) throws Exception;
@@ -109,7 +110,7 @@ final class ArbiterContract {
         nodes.add(platform.schedule(nodes.size())
                 .tags(Map.of("host", "m" + nodes.size()))
                 .start());
-        return nodes.getLast().ring("jobs", RingOptions.exclusive(3));
+        return nodes.getLast().ring("jobs", RingOptions.exclusive());
     }
 
     /** Waits until the rings share all keys among them, and returns the fencing token of each. */

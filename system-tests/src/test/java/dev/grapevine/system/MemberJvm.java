@@ -8,11 +8,14 @@ import java.util.stream.Stream;
 
 /** The JVM of a test program that embeds the library. */
 public final class MemberJvm {
-    /** Our own classes, SLF4J and Bouncy Castle. The service loader would open each of the tests' hundred other jars. */
+    private static final String NEEDED =
+            ".*classes|(grapevine|slf4j|bc[a-z]+|cron-utils|HikariCP|postgresql|jackson-core)-.*";
+
+    /** Our own classes, and the libraries that members use. The service loader would open each of the tests' hundred other jars. */
     private static final String CLASS_PATH = Stream.of(
                     System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
                             .split(File.pathSeparator))
-            .filter(entry -> Path.of(entry).getFileName().toString().matches(".*classes|(grapevine|slf4j|bc[a-z]+)-.*"))
+            .filter(entry -> Path.of(entry).getFileName().toString().matches(NEEDED))
             .collect(Collectors.joining(File.pathSeparator));
 
     private MemberJvm() {}
