@@ -204,10 +204,12 @@ record Configuration(
                 inheritedMillis);
     }
 
-    /** Returns a hash that also tells apart the configurations of two recoveries that drew the same epoch. */
+    /** Returns a hash that tells it apart from other proposals or recoveries with the same epoch. */
     long fingerprint() {
-        long hash = epoch;
-        for (Entry entry : entries) hash = Hash.join(hash, entry.id());
+        long hash = Hash.join(epoch, inheritedMillis);
+        for (Process voter : voters) hash = Hash.join(hash, voter.id());
+        for (Entry entry : entries)
+            hash = Hash.join(Hash.join(hash, entry.id() + entry.weight()), entry.since() * 31 + entry.released());
         return hash;
     }
 

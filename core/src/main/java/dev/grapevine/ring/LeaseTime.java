@@ -47,6 +47,11 @@ public record LeaseTime(int millis) {
         return durationNanos() / 2;
     }
 
+    /** Returns how long each step of that may wait for other members. */
+    long patienceNanos() {
+        return silenceNanos() / 4;
+    }
+
     LeaseTime max(LeaseTime other) {
         return millis >= other.millis ? this : other;
     }

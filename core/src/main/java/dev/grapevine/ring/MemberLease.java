@@ -176,8 +176,15 @@ final class MemberLease {
     }
 
     /** Returns when this voter last responded; if it never has, when the voters changed. */
-    long heardNanos(int index) {
+    private long heardNanos(int index) {
         return heardNanos[index] < 0 ? votersChangedNanos : heardNanos[index];
+    }
+
+    /** Returns when to give up on this voter. A change of voters may have used up most of the time for that. */
+    long silentNanos(int index) {
+        long nanos = heardNanos(index) + time.silenceNanos();
+        if (!granted[index].equals(Deadline.PAST) || until.equals(Deadline.PAST)) return nanos;
+        return Math.min(nanos, Math.max(votersChangedNanos + time.patienceNanos() + roundTripNanos(), until.nanos() - time.silenceNanos()));
     }
 
     long lastHeardNanos() {

@@ -11,7 +11,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +28,13 @@ final class StoreProposer implements Proposer {
     /** Looks for a reason to propose at this time. */
     private record Idle(long checkNanos) implements State {}
 
-    /** Has a reason, and lets the voters before it go first. */
-    private record Waiting(long untilNanos) implements State {}
+    /** Has a reason, and lets other voters go first. The wait is cut short if this node's lease would not survive it. */
+    private record Waiting(long earliestNanos, long untilNanos) implements State {}
 
     /** Needs a recent copy of the record. */
     private record Reading(long sinceNanos) implements State {}
 
-    private record Replicating(Accept accept, Set<Process> awaited, long retryNanos) implements State {}
+    private record Replicating(Accept accept, Set<Process> awaited, long sinceNanos, long retryNanos) implements State {}
 
     /** Its proposal is with the store. */
     private record Writing() implements State {}
@@ -46,12 +48,12 @@ final class StoreProposer implements Proposer {
     private final MemberLease lease;
     private final Planner planner;
     private final StoreRegister store;
-    private final Map<Long, Accept> accepted = new HashMap<>(); // the latest of each proposer; never iterated
+    private final Map<Long, Accept> accepted = new TreeMap<>(); // the latest of each proposer
+    private final Map<Long, Long> unackedNanos = new HashMap<>(); // by voter: when it was given up; never iterated
     private State state = new Idle(0);
     private boolean hasNews = true;
     private long lastBallot;
     private long notBeforeNanos;
-    private long minoritySinceNanos = Long.MAX_VALUE;
 
     StoreProposer(
             Configuration current, int index, Voter voter, MemberLease lease, Planner planner, StoreRegister store) {
@@ -79,13 +81,11 @@ final class StoreProposer implements Proposer {
     }
 
     private void onAccept(Address from, Accept accept, RingContext context) {
-        int proposer = (int) (accept.ballot() % Configuration.MAX_VOTERS);
-        if (proposer >= current.voters().size()) return;
-        accepted.merge(current.voters().get(proposer).id(), accept, (a, b) -> a.ballot() > b.ballot() ? a : b);
+        accepted.merge(accept.ballot() % Configuration.MAX_VOTERS, accept, (a, b) -> a.ballot() > b.ballot() ? a : b);
         context.send(from, new Accepted(current.epoch(), accept.ballot(), self().id()));
         store.giveWay(context.nowNanos());
         notBeforeNanos = context.nowNanos() + lease.time().silenceNanos(); // by then it has succeeded, or is silent
-        if (state instanceof Waiting || state instanceof Reading) state = new Waiting(notBeforeNanos);
+        if (state instanceof Waiting || state instanceof Reading) state = new Waiting(context.nowNanos() + STAGGER_NANOS, notBeforeNanos);
     }
 
     private Process self() {
@@ -98,7 +98,7 @@ final class StoreProposer implements Proposer {
         if (!store.isOurs()) onSuperseded(context);
         else if (state instanceof Superseded) state = new Idle(now); // the store has lost the record
         if (state instanceof Idle(long checkNanos) && now >= checkNanos) check(now);
-        if (state instanceof Waiting(long untilNanos) && now >= untilNanos) endWait(now);
+        if (state instanceof Waiting waiting && now >= endNanos(waiting) && plan(now) != null) state = new Reading(now);
         if (state instanceof Reading(long sinceNanos)) {
             if (store.client.isCurrent() && (index == 0 || store.client.endedNanos() >= sinceNanos)) replicate(context);
             else store.readAfter(sinceNanos);
@@ -109,39 +109,44 @@ final class StoreProposer implements Proposer {
     private void onSuperseded(RingContext context) {
         if (!(state instanceof Superseded)) CoverageProbe.VOTER_DEPOSED.hit();
         state = new Superseded();
-        Accept chosen = accepted.remove(store.client.record().leader());
-        if (chosen == null
-                || chosen.proposal().next().changes().epoch()
-                        != store.client.record().epoch()) return;
-        CoverageProbe.CONFIGURATION_LEARNED_FROM_STORE.hit();
-        chosen.proposal().announce(current, context);
+        for (Accept accept : accepted.values())
+            if (accept.proposal().next().applyTo(current).fingerprint() == store.client.record().fingerprint()) {
+                CoverageProbe.CONFIGURATION_LEARNED_FROM_STORE.hit();
+                accept.proposal().announce(current, context);
+            }
+        accepted.clear();
     }
 
     private void check(long now) {
         if (plan(now) == null) return;
+        long stepNanos = STAGGER_NANOS + lease.roundTripNanos();
         // After a pause of its own, this node must first hear from the others.
-        int ahead = silent(now).isEmpty() && voter.firstExpiryNanos() > now ? 0 : 1;
-        for (int i = 0; i < index; i++) if (now < silentNanos(i)) ahead++;
-        state = new Waiting(Math.max(now, notBeforeNanos) + ahead * (STAGGER_NANOS + lease.roundTripNanos()));
+        long earliestNanos = silent(now).isEmpty() && voter.firstExpiryNanos() > now ? now : now + stepNanos;
+        long untilNanos = Math.max(earliestNanos, notBeforeNanos);
+        for (int i = 0; i < index; i++) if (now < silentNanos(i)) untilNanos += stepNanos;
+        state = new Waiting(earliestNanos, untilNanos);
     }
 
-    private void endWait(long now) {
-        if (plan(now) != null) state = new Reading(now);
+    private long endNanos(Waiting waiting) {
+        if (lease.until().equals(Deadline.PAST)) return waiting.untilNanos;
+        long urgentNanos = lease.until().nanos() - lease.time().silenceNanos() + lease.time().patienceNanos();
+        return Math.max(waiting.earliestNanos, Math.min(waiting.untilNanos, urgentNanos));
     }
 
     /** Returns the next configuration, or null. Then it has set the state in which to wait for a reason or its turn. */
     private @Nullable Proposal plan(long now) {
         Set<Long> silent = silent(now);
         // In a partition the larger side should win, and its voters miss this node no later than it misses them.
-        minoritySinceNanos =
-                2 * silent.size() > current.voters().size() ? Math.min(minoritySinceNanos, now) : Long.MAX_VALUE;
-        if (now - minoritySinceNanos >= 0
-                && now - minoritySinceNanos < lease.time().silenceNanos() / 4) {
-            state = new Waiting(minoritySinceNanos + lease.time().silenceNanos() / 4);
-            return null;
+        if (2 * silent.size() > current.voters().size()) {
+            long[] times = IntStream.range(0, current.voters().size()).mapToLong(this::silentNanos).sorted().toArray();
+            Waiting waiting = new Waiting(now, times[times.length / 2] + lease.time().patienceNanos());
+            if (now < endNanos(waiting)) {
+                state = waiting;
+                return null;
+            }
         }
         long expiryNanos = voter.firstExpiryNanos();
-        boolean mustLead = store.isLeaderFailing(now);
+        boolean mustLead = store.isLeaderFailing();
         if (hasNews || mustLead || expiryNanos <= now || !silent.isEmpty()) {
             Set<Long> expired = new TreeSet<>(voter.expired(now));
             expired.remove(self().id());
@@ -161,9 +166,9 @@ final class StoreProposer implements Proposer {
     /** Returns when a voter has not answered this one's renewals, or has sent none of its own, for half a lease. */
     private long silentNanos(int other) {
         if (other == index) return Long.MAX_VALUE;
-        return Math.min(
-                lease.heardNanos(other) + lease.time().silenceNanos(),
-                voter.silentNanos(current.voters().get(other).id()));
+        long id = current.voters().get(other).id();
+        long nanos = Math.min(lease.silentNanos(other), voter.silentNanos(id));
+        return Math.min(nanos, unackedNanos.getOrDefault(id, Long.MAX_VALUE));
     }
 
     private Set<Long> silent(long now) {
@@ -180,12 +185,14 @@ final class StoreProposer implements Proposer {
         awaited.retainAll(proposal.next().applyTo(current).voters());
         awaited.remove(self());
         lastBallot += Configuration.MAX_VOTERS;
-        state = new Replicating(new Accept(current.epoch(), lastBallot, proposal), awaited, 0);
+        state = new Replicating(new Accept(current.epoch(), lastBallot, proposal), awaited, context.nowNanos(), 0);
     }
 
     private void resendOrWrite(Replicating replicating, RingContext context) {
         long now = context.nowNanos();
         Proposal proposal = replicating.accept.proposal();
+        if (now >= replicating.sinceNanos + lease.time().patienceNanos() + lease.roundTripNanos() && !silent(now).isEmpty())
+            for (Process other : replicating.awaited) unackedNanos.putIfAbsent(other.id(), now);
         if (replicating.awaited.isEmpty() && voter.evict(proposal.evicted(), now)) {
             state = new Writing();
             store.write(proposal);
@@ -194,7 +201,7 @@ final class StoreProposer implements Proposer {
             state = new Idle(now);
         else if (now >= replicating.retryNanos) {
             for (Process other : replicating.awaited) context.send(other.name(), replicating.accept);
-            state = new Replicating(replicating.accept, replicating.awaited, lease.retryNanos(now));
+            state = new Replicating(replicating.accept, replicating.awaited, replicating.sinceNanos, lease.retryNanos(now));
         }
     }
 
@@ -202,7 +209,7 @@ final class StoreProposer implements Proposer {
     public long nextDeadlineNanos() {
         return switch (state) {
             case Idle idle -> idle.checkNanos;
-            case Waiting waiting -> waiting.untilNanos;
+            case Waiting waiting -> endNanos(waiting);
             case Replicating replicating -> replicating.retryNanos;
             case Reading reading -> Long.MAX_VALUE;
             case Writing writing -> Long.MAX_VALUE;

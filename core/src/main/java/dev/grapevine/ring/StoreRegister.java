@@ -34,16 +34,16 @@ final class StoreRegister {
      *
      * @param replaces the one value that it may replace; null for any that belongs to the present configuration
      */
-    private record Writing(
-            Proposal proposal, Configuration next, @Nullable ArbiterRecord replaces) implements State {}
+    private record Writing(Proposal proposal, Configuration next, long fingerprint, @Nullable ArbiterRecord replaces) implements State {}
 
     final ArbiterClient client;
     private final RingSettings settings;
     private final MemberLease lease;
     private State state = new Idle();
     private Configuration configuration = Configuration.NONE;
+    private long fingerprint; // of the configuration
     private long process;
-    private int minGraceMillis; // of the configuration
+    private long lowAuthorityNanos; // a leader whose writes succeed always has more
     private long heartbeatIntervalNanos;
     private long heartbeatNanos; // when the next one is due
     private long readNanos = Long.MAX_VALUE; // a read must end after this time, and so starts then
@@ -57,24 +57,22 @@ final class StoreRegister {
 
     void onConfiguration(Configuration next, long self) {
         configuration = next;
+        fingerprint = next.fingerprint();
         process = self;
         state = new Idle();
-        minGraceMillis = minGraceMillis(next);
+        lowAuthorityNanos = (next.longestLease().millis() + MIN_MARGIN_MILLIS / 2) * 1_000_000L;
         heartbeatIntervalNanos = next.entries().stream()
                 .mapToLong(entry -> entry.leaseTime().renewNanos())
                 .reduce(MAX_HEARTBEAT_NANOS, Math::min);
     }
 
-    /** A single voter cannot tell an outage of the store from being cut off, so nobody need wait long for it. */
-    private int minGraceMillis(Configuration of) {
-        int millis = Math.max(of.longestLease().millis() + MIN_MARGIN_MILLIS, of.inheritedMillis());
-        return of.voters().size() > 1 ? Math.max(millis, settings.graceMillis()) : millis;
-    }
-
-    /** Leases must last from the start of one write to the end of the next, however slow the store is. */
+    /**
+     * Leases must last from the start of one write to the end of the next, however slow the store is. A single voter needs no
+     * more, since it cannot tell an outage of the store from being cut off.
+     */
     private int graceMillis(Configuration of) {
-        int slowMillis = of.longestLease().millis() + MIN_MARGIN_MILLIS + (int) (2 * client.latencyNanos() / 1_000_000);
-        return Math.max(minGraceMillis(of), slowMillis);
+        int millis = of.longestLease().millis() + MIN_MARGIN_MILLIS + (int) (2 * client.latencyNanos() / 1_000_000);
+        return Math.max(Math.max(millis, of.inheritedMillis()), of.voters().size() > 1 ? settings.graceMillis() : 0);
     }
 
     /** Starts to write the successor of the present configuration. */
@@ -90,7 +88,8 @@ final class StoreRegister {
     }
 
     private void start(Proposal proposal, @Nullable ArbiterRecord replaces) {
-        if (!isWriting()) state = new Writing(proposal, proposal.next().applyTo(configuration), replaces);
+        Configuration next = proposal.next().applyTo(configuration);
+        if (!isWriting()) state = new Writing(proposal, next, next.fingerprint(), replaces);
     }
 
     /** @param isOutside whether this node wants an entry or a lease, and has none */
@@ -127,15 +126,14 @@ final class StoreRegister {
     private void call(boolean leads, RingContext context) {
         long nonce = context.random().nextLong();
         if (!client.isCurrent()) client.read(context);
-        else if (state instanceof Writing(Proposal proposal, Configuration next, ArbiterRecord replaces)) {
+        else if (state instanceof Writing(Proposal proposal, Configuration next, long nextFingerprint, ArbiterRecord replaces)) {
             // The present configuration grants leases until its voters learn of this write, so its grace period holds.
             int grace = Math.max(
                     graceMillis(next), replaces == null ? client.record().graceMillis() : 0);
             client.write(
                     new ArbiterRecord(
                             next.arbiter(),
-                            next.epoch(),
-                            process,
+                            next.epoch(), nextFingerprint,
                             next.entries().isEmpty() ? 0 : grace,
                             nonce),
                     context);
@@ -143,7 +141,7 @@ final class StoreRegister {
             heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
             client.write(
                     new ArbiterRecord(
-                            configuration.arbiter(), configuration.epoch(), process, graceMillis(configuration), nonce),
+                            configuration.arbiter(), configuration.epoch(), fingerprint, graceMillis(configuration), nonce),
                     context);
         } else if (client.isAbsent()) {
             // It may have been deleted under a running ring, whose leader rewrites it within a lease.
@@ -154,7 +152,7 @@ final class StoreRegister {
 
     private void checkOutcome(Writing writing, RingContext context) {
         ArbiterRecord record = client.record();
-        boolean isChosen = record.epoch() == writing.next.epoch() && record.leader() == process;
+        boolean isChosen = record.epoch() == writing.next.epoch() && record.fingerprint() == writing.fingerprint;
         if (!isChosen && (writing.replaces == null ? isOurs() : record.equals(writing.replaces))) return;
         state = new Idle();
         if (!isChosen) return;
@@ -193,12 +191,14 @@ final class StoreRegister {
 
     /** Holds back the heartbeat, which would make another voter's write fail, for a failed write, a read and a write. */
     void giveWay(long nowNanos) {
-        heartbeatNanos = Math.max(heartbeatNanos, nowNanos + MemberLease.RETRY_NANOS + 3 * client.latencyNanos());
+        long spareNanos = client.authority().nanos() - client.latencyNanos() - lowAuthorityNanos;
+        long untilNanos = nowNanos + MemberLease.RETRY_NANOS + 3 * client.latencyNanos();
+        if (client.authority().nanos() > nowNanos) heartbeatNanos = Math.max(heartbeatNanos, Math.min(untilNanos, spareNanos));
     }
 
-    /** Returns whether the present voters may replace the record, as far as this node knows. */
+    /** Returns whether the present voters may replace the record, as far as this node knows. It is older only if it was lost. */
     boolean isOurs() {
-        return client.record().belongsTo(configuration);
+        return client.record().epoch() < configuration.epoch() || client.record().fingerprint() == fingerprint;
     }
 
     boolean isWriting() {
@@ -226,7 +226,7 @@ final class StoreRegister {
                 && lease.leaderAuthority().untilNanos() > expiryNanos();
         return !isCopy
                 && client.record().epoch() >= Math.max(1, configuration.epoch())
-                && (configuration.epoch() == 0 || configuration.arbiter() == id());
+                && (!configuration.hasArbiter() || configuration.arbiter() == id());
     }
 
     /** Returns when the leases have ended that the record allows, if it does not change. */
@@ -257,10 +257,10 @@ final class StoreRegister {
                 until.epochMillis() - context.node().epochMillis());
     }
 
-    /** Returns whether the leader has used up half of its grace period, so that another voter should lead. */
-    boolean isLeaderFailing(long nowNanos) {
-        return configuration.leader() != process
-                && lease.leaderAuthority().untilNanos() - nowNanos < minGraceMillis * 500_000L;
+    /** Returns whether the leader's grace period is nearly over, so that another voter should lead. */
+    boolean isLeaderFailing() {
+        MemberLease.Authority leader = lease.leaderAuthority();
+        return configuration.leader() != process && leader.untilNanos() < leader.askedNanos() + lowAuthorityNanos;
     }
 
     long nextDeadlineNanos() {

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A ring whose configuration is kept by an arbiter, through crashes, partitions, rollouts and the store's own faults. */
 class ArbiterRingTest extends RingOnPods {
@@ -40,7 +41,10 @@ class ArbiterRingTest extends RingOnPods {
     private Duration readTime = Duration.ZERO;
     private Duration writeTime = Duration.ZERO;
     private Duration commitDelay = Duration.ZERO; // of writes that time out first
+    private IntConsumer beforeChange = index -> {}; // of the configuration
     private IntConsumer afterWrite = index -> {};
+    private int leader;
+    private int changes;
 
     @Override
     Arbiter arbiterOf(int index) {
@@ -59,9 +63,13 @@ class ArbiterRingTest extends RingOnPods {
                     cluster.after(commitDelay, () -> assertDoesNotThrow(() -> arbiter.compareAndSet(key, expected, value)));
                     throw new IOException("timed out");
                 }
+                boolean isChange = !epochIn(value).equals(epochIn(String.valueOf(expected)));
+                if (isChange) beforeChange.accept(index);
                 if (writeTime.isPositive()) cluster.runFor(writeTime);
                 boolean isWritten = store.compareAndSet(key, expected, value);
-                if (isWritten && !epochIn(value).equals(epochIn(String.valueOf(expected)))) afterWrite.accept(index);
+                if (isWritten) leader = index;
+                if (isWritten && isChange) changes++;
+                if (isWritten && isChange) afterWrite.accept(index);
                 return isWritten;
             }
         };
@@ -88,7 +96,7 @@ class ArbiterRingTest extends RingOnPods {
     // ---- crashes and partitions ----
 
     @ParameterizedTest
-    @CsvSource({"2,0", "2,1", "3,0", "3,1", "3,2", "10,4"})
+    @CsvSource({"2,0", "2,1", "3,0", "3,1", "3,2", "20,0", "20,15"})
     @Tag("slow")
     void theLastSurvivorKeepsItsLeaseAndGetsAllKeys(int pods, int survivor) {
         options = RingOptions.exclusive();
@@ -138,6 +146,64 @@ class ArbiterRingTest extends RingOnPods {
         cluster.eventually("the newcomer's entry is written", Duration.ofSeconds(5), () -> writer[0] >= 0);
         assertKeepsItsLease(8, IntStream.range(0, 3).filter(index -> index != writer[0]).toArray());
         assertOwnedWithin(0);
+    }
+
+    @Test
+    void aVoterThatWasDroppedDoesNotTakeAnAbandonedProposalForTheChosenOne() {
+        start(3, 1);
+        int other = (leader + 1) % 3;
+        cluster.oneWay(other, leader); // it gets the first proposal, but its ack is lost
+        cluster.node(leader).setTags(Map.of("host", "new"));
+        cluster.runFor(Duration.ofMillis(100));
+        cluster.partition(other);
+        run(10);
+        assertThat(keysOf(other)).isZero();
+        assertOwnedWithin(0);
+    }
+
+    @Test
+    void aVoterDoesNotWaitForAProposerThatHasPausedUntilItsLeaseEnds() {
+        start(3, 1);
+        int paused = leader;
+        beforeChange = index -> {
+            if (index != paused) return;
+            cluster.after(Duration.ZERO, () -> cluster.pause(index));
+            cluster.runFor(Duration.ofMillis(20));
+        };
+        cluster.powerOff((paused + 1) % 3);
+        assertKeepsItsLease(8, (paused + 2) % 3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1_000, 1_250, 1_500, 1_750, 2_000})
+    void aSecondCrashDuringAFailoverCostsTheSurvivorsNothing(int afterMillis) {
+        readTime = writeTime = Duration.ofMillis(50);
+        start(4, 1);
+        int first = leader;
+        cluster.powerOff((first + 1) % 4);
+        cluster.after(Duration.ofMillis(afterMillis), () -> cluster.powerOff((first + 2) % 4));
+        assertKeepsItsLease(8, first, (first + 3) % 4);
+    }
+
+    @Test
+    void aVoterThatCrashesJustAfterItsAckCostsTheSurvivorsNothing() {
+        start(4, 1);
+        int first = leader;
+        beforeChange = index -> {
+            beforeChange = later -> {};
+            cluster.after(Duration.ZERO, () -> cluster.powerOff((first + 2) % 4));
+            cluster.runFor(Duration.ofMillis(20));
+        };
+        cluster.powerOff((first + 1) % 4);
+        assertKeepsItsLease(8, first, (first + 3) % 4);
+    }
+
+    @Test
+    @Tag("slow")
+    void packetLossCostsNoLease() {
+        start(10, 1);
+        cluster.loss(0.3);
+        assertKeepsItsLease(60, IntStream.range(0, 10).toArray());
     }
 
     @ParameterizedTest
@@ -281,6 +347,17 @@ class ArbiterRingTest extends RingOnPods {
         cluster.powerOff(crashed);
         assertOwnedWithin(6 + 5 * writeMillis / 1_000);
         assertKeepsItsLease(120, 1 - crashed);
+    }
+
+    @Test
+    void aSlowStoreDoesNotMakeTheMembersTakeTurnsAtLeading() {
+        options = THREE.withGracePeriod(Duration.ofSeconds(20));
+        start(2, 1);
+        readTime = writeTime = Duration.ofSeconds(6);
+        run(60);
+        changes = 0;
+        assertKeepsItsLease(200, 0, 1);
+        assertThat(changes).isZero();
     }
 
     @Test
