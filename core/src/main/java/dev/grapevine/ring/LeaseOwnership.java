@@ -246,7 +246,11 @@ final class LeaseOwnership implements OwnershipStrategy {
                 || store != null && (store.isWriting() || store.decides() && (poll.nextEpoch() > 0 || poll.arbiter() != store.id()));
         if (poll.nextEpoch() == 0) isBusy |= now < recoveryVote.untilNanos || recovery.awaitsSeeds(context);
         else if (poll.nextEpoch() != recoveryVote.epoch) isBusy |= poll.nextEpoch() <= highestToken;
-        if (!isBusy && poll.nextEpoch() > 0) voteFor(poll.nextEpoch(), context);
+        if (!isBusy && poll.nextEpoch() > 0) {
+            // Its own attempt would make a configuration with an id that this node no longer has.
+            if (!from.equals(context.node().self().address())) recovery.stop();
+            voteFor(poll.nextEpoch(), context);
+        }
         int waitMillis = (int) Math.ceilDiv(Math.max(0, recoveryVote.leasesEndNanos - now), 1_000_000);
         context.send(
                 from,
@@ -364,10 +368,7 @@ final class LeaseOwnership implements OwnershipStrategy {
     private Obstacle obstacle(boolean isRecovering, long now) {
         if (lease.reachesQuorum(now) && !holder.hasEntry()) {
             if (store == null && !mayJoin()) return Obstacle.Plain.NO_ARBITER;
-            if (store != null && !mayJoin())
-                return store.client.failure() instanceof String failure
-                        ? new Obstacle.ArbiterFails(failure)
-                        : Obstacle.Plain.OTHER_ARBITER;
+            if (store != null && !mayJoin()) return store.joinObstacle();
             int size = configuration.entries().size() + 1;
             if (!configuration.hasArbiter() && configuration.wouldStop(goal.expected(), size))
                 return new Obstacle.TooLarge(goal.expected(), size);

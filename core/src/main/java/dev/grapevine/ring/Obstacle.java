@@ -22,8 +22,9 @@ sealed interface Obstacle {
         RUNS_ELSEWHERE("no quorum: according to the arbiter, it runs on members that this node cannot reach"),
         GRACE_PERIOD("no quorum: waiting for the grace period of its last members to pass, and then taking over"),
         NO_ARBITER("this node stays out, because the ring uses an arbiter and this node has none"),
-        OTHER_ARBITER(
-                "this node stays out until it sees the ring's writes in its own arbiter: give all members the same one"),
+        OTHER_ARBITER("this node stays out, because the ring uses another arbiter: give all members the same one"),
+        NO_HEARTBEAT("this node stays out until it sees a write of the ring in the arbiter; if that lasts, the members"
+                + " cannot write, or this node's store is a copy of theirs"),
         FIRST_START(
                 "no quorum: the arbiter has no record of it, and it may run without one at the seeds that do not"
                         + " respond; start a majority of its members, or use RingOptions.exclusive() if it never ran without an arbiter");

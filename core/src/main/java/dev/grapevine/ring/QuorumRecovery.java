@@ -33,6 +33,8 @@ final class QuorumRecovery {
     static final long EPOCH_MARGIN = 1 << 20;
 
     private static final long EPOCHS_PER_MILLI = 1_000;
+    // The year 2100. A wrong clock must not use up the epochs that fit into the tokens of locks.
+    private static final long MAX_CLOCK_MILLIS = 4_102_444_800_000L;
     // The first member's turn comes after one such wait.
     private static final long STAGGER_NANOS = ClaimOwnership.SETTLE_NANOS;
     // Half the default lease: slower members could hardly keep one.
@@ -241,7 +243,7 @@ final class QuorumRecovery {
 
     /** The wall clock keeps tokens growing when all memory is lost, and chance separates simultaneous attempts. */
     private static long epochFrom(long lowest, RingContext context) {
-        return Math.max(lowest, context.node().epochMillis() * EPOCHS_PER_MILLI)
+        return Math.max(lowest, Math.min(context.node().epochMillis(), MAX_CLOCK_MILLIS) * EPOCHS_PER_MILLI)
                 + context.random().nextLong(EPOCHS_PER_MILLI);
     }
 

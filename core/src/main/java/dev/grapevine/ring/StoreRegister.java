@@ -83,6 +83,7 @@ final class StoreRegister {
     /** Starts to write the first configuration of a new ring. */
     void takeOver(Configuration first, long nowNanos) {
         Invariant.check(nowNanos >= expiryNanos(), "a takeover replaces only a record whose grace period has passed");
+        Invariant.check(first.leader() == process, "the writer of a configuration is its leader");
         Invariant.check(first.epoch() > client.record().epoch(), "a takeover starts above the record's epoch");
         start(new Proposal(ConfigurationDelta.of(first), List.of()), client.record());
     }
@@ -216,6 +217,13 @@ final class StoreRegister {
     /** Returns whether the configuration is kept by this node's arbiter, or by none. */
     boolean mayJoin() {
         return !configuration.hasArbiter() || client.hasSeenWrites(configuration.arbiter());
+    }
+
+    /** Returns why this node may not join. */
+    Obstacle joinObstacle() {
+        if (client.failure() instanceof String failure) return new Obstacle.ArbiterFails(failure);
+        boolean isOther = client.isCurrent() && id() != configuration.arbiter();
+        return isOther ? Obstacle.Plain.OTHER_ARBITER : Obstacle.Plain.NO_HEARTBEAT;
     }
 
     /** Returns whether the record covers every ring that this node knows of, so that nothing else bears on a takeover. */

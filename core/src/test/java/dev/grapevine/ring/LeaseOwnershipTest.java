@@ -143,6 +143,17 @@ class LeaseOwnershipTest {
     }
 
     @Test
+    void aCoordinatorThatVotesForAnotherRecoveryAbandonsItsOwn() {
+        Poll asking = next(Poll.class);
+        for (Process member : List.of(self, N2, N3, N4))
+            receive(new PollReply(asking.id(), member, WEIGHT, FixedContext.ATTRIBUTES, 0, 0, 0));
+        Poll own = context.sent(Poll.class).getLast();
+        assertThat(own.nextEpoch()).isPositive();
+        receive(new Poll(7, 0, own.nextEpoch() + 1, Attributes.NO_ARBITER));
+        assertThat(next(Poll.class).nextEpoch()).isZero();
+    }
+
+    @Test
     void aVoterWithoutAnEntryCanGiveUpItsVote() {
         commit(List.of(self, N2, N3), self, N2);
         grantLease(self, N2, N3);

@@ -467,6 +467,16 @@ class ArbiterRingTest extends RingOnPods {
                 .isGreaterThan(before);
     }
 
+    @Test
+    void aClockThatIsCenturiesAheadLeavesRoomForTheTokensOfLocks() {
+        start(1, 1);
+        cluster.node(0).close();
+        cluster.simulation().setWallOffset(cluster.host(0), Duration.ofDays(200 * 365).toMillis());
+        cluster.start(0);
+        assertOwnedWithin(2);
+        assertThat(tokensOf(0).values()).allMatch(token -> token < 1L << 52);
+    }
+
     // ---- rollouts ----
 
     @Test
@@ -510,7 +520,7 @@ class ArbiterRingTest extends RingOnPods {
     }
 
     @ParameterizedTest
-    @CsvSource({"empty,give all members the same one", "copy,give all members the same one", "none,this node has none"})
+    @CsvSource({"empty,give all members the same one", "copy,is a copy of theirs", "none,this node has none"})
     @Tag("slow")
     void aNewcomerWithAnotherArbiterStaysOutEvenInAPartition(String store, String advice) throws IOException {
         InMemoryArbiter other = new InMemoryArbiter();
