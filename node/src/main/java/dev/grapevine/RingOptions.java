@@ -142,7 +142,9 @@ public final class RingOptions {
     /** Returns the expression that creates these options. */
     @Override
     public String toString() {
-        return (isExclusive() ? "RingOptions.exclusive(" + (hasSize ? settings.expected() : "") + ")" : "RingOptions.DEFAULT")
+        return (isExclusive()
+                        ? "RingOptions.exclusive(" + (hasSize ? settings.expected() : "") + ")"
+                        : "RingOptions.DEFAULT")
                 + (settings.leaseTime().equals(LeaseTime.DEFAULT)
                         ? ""
                         : ".withLeaseTime(Duration.ofMillis("

@@ -36,8 +36,8 @@ record ArbiterRecord(int id, long epoch, long fingerprint, int graceMillis, long
     }
 
     String format() {
-        return "id=" + id + " epoch=" + epoch + " fingerprint=" + Long.toHexString(fingerprint) + " graceMillis=" + graceMillis
-                + " nonce=" + Long.toHexString(nonce);
+        return "id=" + id + " epoch=" + epoch + " fingerprint=" + Long.toHexString(fingerprint) + " graceMillis="
+                + graceMillis + " nonce=" + Long.toHexString(nonce);
     }
 
     long graceNanos() {

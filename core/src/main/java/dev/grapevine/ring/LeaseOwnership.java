@@ -243,7 +243,9 @@ final class LeaseOwnership implements OwnershipStrategy {
         boolean isBusy = lease.reachesQuorum(now) && !configuration.hasArbiter()
                 || holder.isLeased()
                 || configuration.epoch() > poll.epoch()
-                || store != null && (store.isWriting() || store.decides() && (poll.nextEpoch() > 0 || poll.arbiter() != store.id()));
+                || store != null
+                        && (store.isWriting()
+                                || store.decides() && (poll.nextEpoch() > 0 || poll.arbiter() != store.id()));
         if (poll.nextEpoch() == 0) isBusy |= now < recoveryVote.untilNanos || recovery.awaitsSeeds(context);
         else if (poll.nextEpoch() != recoveryVote.epoch) isBusy |= poll.nextEpoch() <= highestToken;
         if (!isBusy && poll.nextEpoch() > 0) {

@@ -184,7 +184,11 @@ final class MemberLease {
     long silentNanos(int index) {
         long nanos = heardNanos(index) + time.silenceNanos();
         if (!granted[index].equals(Deadline.PAST) || until.equals(Deadline.PAST)) return nanos;
-        return Math.min(nanos, Math.max(votersChangedNanos + time.patienceNanos() + roundTripNanos(), until.nanos() - time.silenceNanos()));
+        return Math.min(
+                nanos,
+                Math.max(
+                        votersChangedNanos + time.patienceNanos() + roundTripNanos(),
+                        until.nanos() - time.silenceNanos()));
     }
 
     long lastHeardNanos() {

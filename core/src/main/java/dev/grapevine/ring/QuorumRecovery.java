@@ -110,7 +110,9 @@ final class QuorumRecovery {
         if (current.hasArbiter() && !missing.isEmpty()) return new Obstacle.MayRunAt(missing);
         for (String member : participants(members)) if (!present.contains(member)) missing.add(member);
         // With arbiters, a majority is needed only against a ring that runs without one.
-        boolean isFirstStart = haveArbiters && missing.isEmpty() && (current.hasArbiter() || current.voters().isEmpty());
+        boolean isFirstStart = haveArbiters
+                && missing.isEmpty()
+                && (current.hasArbiter() || current.voters().isEmpty());
         if (isFirstStart && (expected == 1 || !context.node().hasSilentSeeds())) return null;
         for (String member : members.failed()) if (!present.contains(member)) missing.add(member);
         boolean isTooFew = present.size() < Configuration.majority(expected);
@@ -118,7 +120,8 @@ final class QuorumRecovery {
             return isFirstStart
                     ? Obstacle.Plain.FIRST_START
                     : new Obstacle.TooFew(Configuration.majority(expected), present.size(), missing);
-        return missing.size() < Configuration.majority(Configuration.targetVotersFor(expected)) && haveLastVoters(present)
+        return missing.size() < Configuration.majority(Configuration.targetVotersFor(expected))
+                        && haveLastVoters(present)
                 ? null
                 : new Obstacle.MayRunAt(missing);
     }
@@ -175,7 +178,9 @@ final class QuorumRecovery {
         if (store != null && (obstacle == null || !store.works()) && store.obstacle(now) instanceof Obstacle waiting)
             obstacle = waiting;
         if (obstacle != null) return;
-        long ahead = present.stream().takeWhile(name -> !name.equals(context.selfName())).count();
+        long ahead = present.stream()
+                .takeWhile(name -> !name.equals(context.selfName()))
+                .count();
         // The few who take over may still list all the others as live.
         double turn = storeDecides() ? 2 * StrictMath.log1p((double) ahead) : ahead;
         long firstNanos = Math.max(sinceNanos + STAGGER_NANOS, store == null ? 0 : store.expiryNanos());
@@ -205,7 +210,9 @@ final class QuorumRecovery {
         Round round = state instanceof Polling polling
                 ? polling.round
                 : state instanceof CollectingVotes collecting ? collecting.round : null;
-        if (round == null || reply.pollId() != round.poll.id() || !round.asked.contains(reply.process().name())) return;
+        if (round == null
+                || reply.pollId() != round.poll.id()
+                || !round.asked.contains(reply.process().name())) return;
         round.replies.put(reply.process().name(), reply);
         boolean isRefused = reply.waitMillis() == PollReply.BUSY && !(storeDecides() && state instanceof Polling);
         if (isRefused) CoverageProbe.RECOVERY_REFUSED.hit();
@@ -284,7 +291,8 @@ final class QuorumRecovery {
             new Proposal(ConfigurationDelta.of(Planner.first(epoch, entries)), List.of()).announce(current, context);
         } else if (context.nowNanos() >= store.expiryNanos()) {
             if (storeDecides()) CoverageProbe.RING_TAKEN_OVER.hit();
-            Process self = Objects.requireNonNull(replies.get(context.selfName())).process();
+            Process self =
+                    Objects.requireNonNull(replies.get(context.selfName())).process();
             entries.removeIf(entry -> entry.attributes().arbiter() != store.id() && entry.id() != self.id());
             store.takeOver(Planner.first(epoch, entries).keptBy(store.id(), self), context.nowNanos());
         }

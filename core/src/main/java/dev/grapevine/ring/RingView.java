@@ -10,4 +10,5 @@ import java.util.List;
  * @param arbiter whether an arbiter keeps the configuration, or is to keep the first
  * @param members those that may hold a vote or a lease, and are not known to have stopped for good
  */
-public record RingView(String ring, long epoch, int quorum, boolean arbiter, List<String> voters, List<String> members) {}
+public record RingView(
+        String ring, long epoch, int quorum, boolean arbiter, List<String> voters, List<String> members) {}

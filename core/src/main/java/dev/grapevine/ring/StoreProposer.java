@@ -34,7 +34,8 @@ final class StoreProposer implements Proposer {
     /** Needs a recent copy of the record. */
     private record Reading(long sinceNanos) implements State {}
 
-    private record Replicating(Accept accept, Set<Process> awaited, long sinceNanos, long retryNanos) implements State {}
+    private record Replicating(Accept accept, Set<Process> awaited, long sinceNanos, long retryNanos)
+            implements State {}
 
     /** Its proposal is with the store. */
     private record Writing() implements State {}
@@ -85,7 +86,8 @@ final class StoreProposer implements Proposer {
         context.send(from, new Accepted(current.epoch(), accept.ballot(), self().id()));
         store.giveWay(context.nowNanos());
         notBeforeNanos = context.nowNanos() + lease.time().silenceNanos(); // by then it has succeeded, or is silent
-        if (state instanceof Waiting || state instanceof Reading) state = new Waiting(context.nowNanos() + STAGGER_NANOS, notBeforeNanos);
+        if (state instanceof Waiting || state instanceof Reading)
+            state = new Waiting(context.nowNanos() + STAGGER_NANOS, notBeforeNanos);
     }
 
     private Process self() {
@@ -110,7 +112,8 @@ final class StoreProposer implements Proposer {
         if (!(state instanceof Superseded)) CoverageProbe.VOTER_DEPOSED.hit();
         state = new Superseded();
         for (Accept accept : accepted.values())
-            if (accept.proposal().next().applyTo(current).fingerprint() == store.client.record().fingerprint()) {
+            if (accept.proposal().next().applyTo(current).fingerprint()
+                    == store.client.record().fingerprint()) {
                 CoverageProbe.CONFIGURATION_LEARNED_FROM_STORE.hit();
                 accept.proposal().announce(current, context);
             }
@@ -129,7 +132,9 @@ final class StoreProposer implements Proposer {
 
     private long endNanos(Waiting waiting) {
         if (lease.until().equals(Deadline.PAST)) return waiting.untilNanos;
-        long urgentNanos = lease.until().nanos() - lease.time().silenceNanos() + lease.time().patienceNanos();
+        long urgentNanos = lease.until().nanos()
+                - lease.time().silenceNanos()
+                + lease.time().patienceNanos();
         return Math.max(waiting.earliestNanos, Math.min(waiting.untilNanos, urgentNanos));
     }
 
@@ -138,8 +143,12 @@ final class StoreProposer implements Proposer {
         Set<Long> silent = silent(now);
         // In a partition the larger side should win, and its voters miss this node no later than it misses them.
         if (2 * silent.size() > current.voters().size()) {
-            long[] times = IntStream.range(0, current.voters().size()).mapToLong(this::silentNanos).sorted().toArray();
-            Waiting waiting = new Waiting(now, times[times.length / 2] + lease.time().patienceNanos());
+            long[] times = IntStream.range(0, current.voters().size())
+                    .mapToLong(this::silentNanos)
+                    .sorted()
+                    .toArray();
+            Waiting waiting =
+                    new Waiting(now, times[times.length / 2] + lease.time().patienceNanos());
             if (now < endNanos(waiting)) {
                 state = waiting;
                 return null;
@@ -191,7 +200,8 @@ final class StoreProposer implements Proposer {
     private void resendOrWrite(Replicating replicating, RingContext context) {
         long now = context.nowNanos();
         Proposal proposal = replicating.accept.proposal();
-        if (now >= replicating.sinceNanos + lease.time().patienceNanos() + lease.roundTripNanos() && !silent(now).isEmpty())
+        if (now >= replicating.sinceNanos + lease.time().patienceNanos() + lease.roundTripNanos()
+                && !silent(now).isEmpty())
             for (Process other : replicating.awaited) unackedNanos.putIfAbsent(other.id(), now);
         if (replicating.awaited.isEmpty() && voter.evict(proposal.evicted(), now)) {
             state = new Writing();
@@ -201,7 +211,8 @@ final class StoreProposer implements Proposer {
             state = new Idle(now);
         else if (now >= replicating.retryNanos) {
             for (Process other : replicating.awaited) context.send(other.name(), replicating.accept);
-            state = new Replicating(replicating.accept, replicating.awaited, replicating.sinceNanos, lease.retryNanos(now));
+            state = new Replicating(
+                    replicating.accept, replicating.awaited, replicating.sinceNanos, lease.retryNanos(now));
         }
     }
 

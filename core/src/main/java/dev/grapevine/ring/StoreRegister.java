@@ -34,7 +34,11 @@ final class StoreRegister {
      *
      * @param replaces the one value that it may replace; null for any that belongs to the present configuration
      */
-    private record Writing(Proposal proposal, Configuration next, long fingerprint, @Nullable ArbiterRecord replaces) implements State {}
+    private record Writing(
+            Proposal proposal,
+            Configuration next,
+            long fingerprint,
+            @Nullable ArbiterRecord replaces) implements State {}
 
     final ArbiterClient client;
     private final RingSettings settings;
@@ -127,14 +131,17 @@ final class StoreRegister {
     private void call(boolean leads, RingContext context) {
         long nonce = context.random().nextLong();
         if (!client.isCurrent()) client.read(context);
-        else if (state instanceof Writing(Proposal proposal, Configuration next, long nextFingerprint, ArbiterRecord replaces)) {
+        else if (state
+                instanceof
+                Writing(Proposal proposal, Configuration next, long nextFingerprint, ArbiterRecord replaces)) {
             // The present configuration grants leases until its voters learn of this write, so its grace period holds.
             int grace = Math.max(
                     graceMillis(next), replaces == null ? client.record().graceMillis() : 0);
             client.write(
                     new ArbiterRecord(
                             next.arbiter(),
-                            next.epoch(), nextFingerprint,
+                            next.epoch(),
+                            nextFingerprint,
                             next.entries().isEmpty() ? 0 : grace,
                             nonce),
                     context);
@@ -142,7 +149,11 @@ final class StoreRegister {
             heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
             client.write(
                     new ArbiterRecord(
-                            configuration.arbiter(), configuration.epoch(), fingerprint, graceMillis(configuration), nonce),
+                            configuration.arbiter(),
+                            configuration.epoch(),
+                            fingerprint,
+                            graceMillis(configuration),
+                            nonce),
                     context);
         } else if (client.isAbsent()) {
             // It may have been deleted under a running ring, whose leader rewrites it within a lease.
@@ -194,12 +205,14 @@ final class StoreRegister {
     void giveWay(long nowNanos) {
         long spareNanos = client.authority().nanos() - client.latencyNanos() - lowAuthorityNanos;
         long untilNanos = nowNanos + MemberLease.RETRY_NANOS + 3 * client.latencyNanos();
-        if (client.authority().nanos() > nowNanos) heartbeatNanos = Math.max(heartbeatNanos, Math.min(untilNanos, spareNanos));
+        if (client.authority().nanos() > nowNanos)
+            heartbeatNanos = Math.max(heartbeatNanos, Math.min(untilNanos, spareNanos));
     }
 
     /** Returns whether the present voters may replace the record, as far as this node knows. It is older only if it was lost. */
     boolean isOurs() {
-        return client.record().epoch() < configuration.epoch() || client.record().fingerprint() == fingerprint;
+        return client.record().epoch() < configuration.epoch()
+                || client.record().fingerprint() == fingerprint;
     }
 
     boolean isWriting() {

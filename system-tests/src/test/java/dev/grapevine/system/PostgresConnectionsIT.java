@@ -153,7 +153,8 @@ class PostgresConnectionsIT {
     void theSchemaOfTheUrlOrOfTheUserHasTheTable() throws Exception {
         server.execute("CREATE USER owner; CREATE SCHEMA AUTHORIZATION owner");
 
-        arbiter(pool(server.url("postgres") + "&currentSchema=missing,%22Own%22", 1), "by_url").read("key");
+        arbiter(pool(server.url("postgres") + "&currentSchema=missing,%22Own%22", 1), "by_url")
+                .read("key");
         arbiter(server.database("owner"), "by_user").read("key");
 
         assertThat(schemasOf("by_url")).containsExactly("Own");
@@ -268,8 +269,8 @@ class PostgresConnectionsIT {
         Grapevine starved = nodeWith(arbiter(opaque(busy), "starved"));
         Grapevine jammed = nodeWith(arbiter(pool(), "jammed"));
         Grapevine refused = nodeWith(arbiter(pool(PostgresServer.url(Ports.free(), "postgres"), 1), "refused"));
-        Grapevine ignored = nodeWith(
-                arbiter(pool(PostgresServer.url(blackHole.port(), "postgres") + "&sslmode=disable", 1), "ignored"));
+        Grapevine ignored = nodeWith(arbiter(
+                pool(PostgresServer.url(blackHole.port(), "postgres") + "&sslmode=disable", 1), "ignored"));
 
         awaitHealth(starved, "the connection pool is busy");
         awaitHealth(jammed, "the database is slow");

@@ -46,8 +46,8 @@ class PostgresDrillIT extends ArbiterDrills {
         Arbiter creator = JdbcArbiter.of(server.database("postgres"), records);
         creator.read("any");
         creator.disconnect();
-        server.execute("CREATE TRIGGER slow AFTER INSERT OR UPDATE ON " + records
-                + " FOR EACH ROW EXECUTE FUNCTION dawdle()");
+        server.execute(
+                "CREATE TRIGGER slow AFTER INSERT OR UPDATE ON " + records + " FOR EACH ROW EXECUTE FUNCTION dawdle()");
         return List.of();
     }
 

@@ -176,10 +176,13 @@ class RecordsInArbiterTest {
     @GrapevineTest(nodes = 1, seeds = 1)
     void slashesInNamesDoNotMixUpTheRecordsOfTwoGroups(SimulatedCluster cluster) {
         new Store(cluster);
-        Jobs first = Coordination.open(cluster.node(0), "a", RingOptions.exclusive()).jobs();
-        Jobs second = Coordination.open(cluster.node(0), "a/r", RingOptions.exclusive()).jobs();
+        Jobs first =
+                Coordination.open(cluster.node(0), "a", RingOptions.exclusive()).jobs();
+        Jobs second = Coordination.open(cluster.node(0), "a/r", RingOptions.exclusive())
+                .jobs();
         first.schedule("r/j", EVERY_FIVE_SECONDS, run -> {});
-        cluster.eventually("a run", ofSeconds(30), () -> !first.list().getFirst().runs().isEmpty());
+        cluster.eventually(
+                "a run", ofSeconds(30), () -> !first.list().getFirst().runs().isEmpty());
         assertThatThrownBy(second.trigger("j")::join).hasMessageContaining("no such job");
     }
 

@@ -60,7 +60,8 @@ class ArbiterRingTest extends RingOnPods {
             @Override
             public boolean compareAndSet(String key, @Nullable String expected, String value) throws Exception {
                 if (commitDelay.isPositive()) {
-                    cluster.after(commitDelay, () -> assertDoesNotThrow(() -> arbiter.compareAndSet(key, expected, value)));
+                    cluster.after(
+                            commitDelay, () -> assertDoesNotThrow(() -> arbiter.compareAndSet(key, expected, value)));
                     throw new IOException("timed out");
                 }
                 boolean isChange = !epochIn(value).equals(epochIn(String.valueOf(expected)));
@@ -82,7 +83,8 @@ class ArbiterRingTest extends RingOnPods {
     /** Returns the tokens of a member's keys. They stay the same for as long as its lease has no gap. */
     private Map<String, Long> tokensOf(int index) {
         Map<String, Long> held = new HashMap<>();
-        for (String key : KEYS) rings.on(cluster.node(index)).fencingToken(key).ifPresent(token -> held.put(key, token));
+        for (String key : KEYS)
+            rings.on(cluster.node(index)).fencingToken(key).ifPresent(token -> held.put(key, token));
         return held;
     }
 
@@ -90,7 +92,10 @@ class ArbiterRingTest extends RingOnPods {
         cluster.always(
                 "the healthy members keep their leases",
                 Duration.ofSeconds(seconds),
-                () -> IntStream.of(members).allMatch(index -> rings.on(cluster.node(index)).unavailableReason().isEmpty()));
+                () -> IntStream.of(members)
+                        .allMatch(index -> rings.on(cluster.node(index))
+                                .unavailableReason()
+                                .isEmpty()));
     }
 
     // ---- crashes and partitions ----
@@ -144,7 +149,8 @@ class ArbiterRingTest extends RingOnPods {
         };
         cluster.add();
         cluster.eventually("the newcomer's entry is written", Duration.ofSeconds(5), () -> writer[0] >= 0);
-        assertKeepsItsLease(8, IntStream.range(0, 3).filter(index -> index != writer[0]).toArray());
+        assertKeepsItsLease(
+                8, IntStream.range(0, 3).filter(index -> index != writer[0]).toArray());
         assertOwnedWithin(0);
     }
 
@@ -211,9 +217,11 @@ class ArbiterRingTest extends RingOnPods {
     void theLargerSideOfAPartitionGoesOn(int lone) {
         start(3, 1);
         Fault cut = cluster.partition(lone);
-        assertKeepsItsLease(10, IntStream.range(0, 3).filter(index -> index != lone).toArray());
+        assertKeepsItsLease(
+                10, IntStream.range(0, 3).filter(index -> index != lone).toArray());
         assertOwnedWithin(0);
-        assertThat(reason(lone, NodeHealth.Kind.RING_UNAVAILABLE)).contains("runs on members that this node cannot reach");
+        assertThat(reason(lone, NodeHealth.Kind.RING_UNAVAILABLE))
+                .contains("runs on members that this node cannot reach");
         cut.heal();
         cluster.eventually("it is back", Duration.ofSeconds(10), () -> keysOf(lone) > 0);
     }
@@ -343,7 +351,8 @@ class ArbiterRingTest extends RingOnPods {
         readTime = Duration.ofMillis(readMillis);
         writeTime = Duration.ofMillis(writeMillis);
         assertKeepsItsLease(30, 0, 1);
-        assertThat(cluster.up()).anyMatch(node -> node.health().reasons().toString().contains("the arbiter is slow"));
+        assertThat(cluster.up())
+                .anyMatch(node -> node.health().reasons().toString().contains("the arbiter is slow"));
         cluster.powerOff(crashed);
         assertOwnedWithin(6 + 5 * writeMillis / 1_000);
         assertKeepsItsLease(120, 1 - crashed);
@@ -428,7 +437,8 @@ class ArbiterRingTest extends RingOnPods {
     void nobodyWaitsAfterAllHaveStoppedAtOnce(int pods, int writeMillis) {
         start(pods, 1);
         writeTime = Duration.ofMillis(writeMillis);
-        cluster.await(CompletableFuture.allOf(cluster.up().stream().map(Grapevine::leave).toArray(CompletableFuture[]::new)));
+        cluster.await(CompletableFuture.allOf(
+                cluster.up().stream().map(Grapevine::leave).toArray(CompletableFuture[]::new)));
         cluster.up().forEach(Grapevine::close);
         deleted.set(0, pods);
         cluster.add();
@@ -471,7 +481,8 @@ class ArbiterRingTest extends RingOnPods {
     void aClockThatIsCenturiesAheadLeavesRoomForTheTokensOfLocks() {
         start(1, 1);
         cluster.node(0).close();
-        cluster.simulation().setWallOffset(cluster.host(0), Duration.ofDays(200 * 365).toMillis());
+        cluster.simulation()
+                .setWallOffset(cluster.host(0), Duration.ofDays(200 * 365).toMillis());
         cluster.start(0);
         assertOwnedWithin(2);
         assertThat(tokensOf(0).values()).allMatch(token -> token < 1L << 52);
@@ -527,7 +538,8 @@ class ArbiterRingTest extends RingOnPods {
         otherArbiters = index -> index == 3 ? other : null;
         hasArbiter = index -> index != 3 || !store.equals("none");
         start(3, 1);
-        if (store.equals("copy")) other.compareAndSet(recordKey, null, arbiter.read(recordKey).orElseThrow());
+        if (store.equals("copy"))
+            other.compareAndSet(recordKey, null, arbiter.read(recordKey).orElseThrow());
         cluster.add();
         run(90);
         assertThat(revocations).isZero();

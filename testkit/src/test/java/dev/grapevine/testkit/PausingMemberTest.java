@@ -82,7 +82,8 @@ class PausingMemberTest {
         pause(3, millis, 0);
         assertThat(latencies).hasSize(40).allMatch(latency -> latency.toMillis() < 100);
 
-        cluster.eventually("it has its keys back", ofSeconds(65), () -> keysOf(0).equals(keys));
+        cluster.eventually(
+                "it has its keys back", ofSeconds(65), () -> keysOf(0).equals(keys));
     }
 
     @ParameterizedTest(name = "{0} pauses of {1} ms")

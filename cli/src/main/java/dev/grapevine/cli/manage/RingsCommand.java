@@ -71,9 +71,13 @@ public final class RingsCommand extends ManagementCommand {
                 ring.expected() == 0
                         ? "It is not exclusive."
                         : ring.arbiter()
-                                ? "It is exclusive with an arbiter, and has " + Numbers.count(voters, "live voter") + "."
+                                ? "It is exclusive with an arbiter, and has " + Numbers.count(voters, "live voter")
+                                        + "."
                                 : "It is exclusive among " + Numbers.count(ring.expected(), "member")
-                                        + (ring.quorum() == 0 ? "." : ", has " + Numbers.count(voters, "live voter") + " and needs " + ring.quorum() + "."));
+                                        + (ring.quorum() == 0
+                                                ? "."
+                                                : ", has " + Numbers.count(voters, "live voter") + " and needs "
+                                                        + ring.quorum() + "."));
         ring.problems().forEach(page::text);
         if (!key.isEmpty() && ring.keyOwners().isEmpty()) page.text("Key " + key + " has no known owner.");
         ring.keyOwners()

@@ -33,7 +33,12 @@ class CheckCommandTest {
     void aFailureHasATimelineAndItsCommand(@TempDir Path folder) {
         Path report = folder.resolve("check.html");
 
-        assertThat(check(1, "--replay", "seed=1 members=2 locks abandoned-futures(20,20,1)", "--report", report.toString()))
+        assertThat(check(
+                        1,
+                        "--replay",
+                        "seed=1 members=2 locks abandoned-futures(20,20,1)",
+                        "--report",
+                        report.toString()))
                 .contains("free-lock-is-granted is violated", "futures", "--replay 'seed=1 members=2");
         assertThat(report).content().contains("free-lock-is-granted");
     }

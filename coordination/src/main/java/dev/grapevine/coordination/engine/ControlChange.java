@@ -37,7 +37,8 @@ record ControlChange(
         JobRecord record = table.record(job);
         long now = table.clock.onRead(clocks, record.cursor());
         if (!record.exists() && !table.has(job)) {
-            String message = "there is no such job; the group has " + table.records().keySet();
+            String message =
+                    "there is no such job; the group has " + table.records().keySet();
             abort(lock).accept(Failure.rejected(RejectionReason.INVALID, message));
             return;
         }

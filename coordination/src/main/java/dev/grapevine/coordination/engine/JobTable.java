@@ -168,7 +168,6 @@ public final class JobTable {
         check();
         if (++seconds % REPAIR_SECONDS != 0 || !group.hasLease() || !store.isReady()) return;
         // A write to the store may have failed, died with its writer, or lost against an earlier one.
-        for (JobMachine job : jobs.values())
-            if (isStoreBehind(job.name) && job.standby.isFirst()) job.repairStore();
+        for (JobMachine job : jobs.values()) if (isStoreBehind(job.name) && job.standby.isFirst()) job.repairStore();
     }
 }

@@ -194,7 +194,8 @@ public final class Registers {
         reads.onEpoch();
         if (group.view.members().isEmpty()) return;
         List<String> voters = group.view.voters();
-        fellowVoters = voters.contains(group.self) ? voters.stream().map(this::owner).toList() : List.of();
+        fellowVoters =
+                voters.contains(group.self) ? voters.stream().map(this::owner).toList() : List.of();
         stored.forEach((key, copy) -> {
             copy.serving = recipients(key);
             for (Owner owner : copy.serving) if (!copy.served.contains(owner)) sendCopy(owner.name, key);

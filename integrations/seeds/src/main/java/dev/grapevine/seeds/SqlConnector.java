@@ -56,7 +56,8 @@ final class SqlConnector {
     /** Returns whether another attempt would be of no use yet. */
     boolean isPromising() {
         return !isDone
-                && (isQueued() || System.nanoTime() - startNanos < TimeUnit.SECONDS.toNanos(SqlSession.TIMEOUT_SECONDS));
+                && (isQueued()
+                        || System.nanoTime() - startNanos < TimeUnit.SECONDS.toNanos(SqlSession.TIMEOUT_SECONDS));
     }
 
     private SqlSession connect() throws SQLException {

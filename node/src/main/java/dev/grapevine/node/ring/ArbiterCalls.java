@@ -65,7 +65,9 @@ public final class ArbiterCalls {
         String key = cluster + "/" + call.ring();
         String next = call.next();
         try {
-            String value = next == null ? arbiter.read(key).orElse(null) : arbiter.compareAndSet(key, call.expected(), next) ? next : null;
+            String value = next == null
+                    ? arbiter.read(key).orElse(null)
+                    : arbiter.compareAndSet(key, call.expected(), next) ? next : null;
             return new ArbiterResult(call.ring(), call.id(), value, null);
         } catch (Throwable e) { // also a LinkageError, from a missing driver or library
             return failure(call, "failed: " + BlockingCalls.describe(e));

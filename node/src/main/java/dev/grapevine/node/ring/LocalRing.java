@@ -51,7 +51,8 @@ public final class LocalRing implements Ring {
         this.driver = driver;
         listeners = new RingListeners(name, id, driver);
         state = new State(
-                new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", "", false, ""), Deadline.PAST);
+                new RingEvent.Changed(name, OwnerTable.EMPTY, Assignment.NONE, 0, false, "", "", false, ""),
+                Deadline.PAST);
     }
 
     public Optional<String> arbiterError() {

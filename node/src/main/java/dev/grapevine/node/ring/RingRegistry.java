@@ -95,11 +95,13 @@ public final class RingRegistry implements NodeHealth.Check {
                     RejectionReason.LIMIT_EXCEEDED,
                     "cannot open ring " + name + ": a node can open at most " + rings.size()
                             + " rings; use several keys of one ring instead");
-        RingSettings settings = arbiter == null ? settingsOf(options) : settingsOf(options).withArbiter();
+        RingSettings settings =
+                arbiter == null ? settingsOf(options) : settingsOf(options).withArbiter();
         if (options.isExclusive() && options.expectedMembers().isEmpty() && arbiter == null && !expectsNoPeers)
             throw new RejectedException(
                     RejectionReason.UNSUPPORTED,
-                    "cannot open ring " + name + " with " + options + ": set an arbiter on the node's builder, or give the ring's size");
+                    "cannot open ring " + name + " with " + options
+                            + ": set an arbiter on the node's builder, or give the ring's size");
         LocalRing ring = new LocalRing(name, options, driver);
         rings.put(name, ring); // before the machine's first event for it
         try {

@@ -68,7 +68,9 @@ final class NodeBuilders {
     }
 
     static Revision firstRevision(Setup setup, int participants) {
-        RingOptions options = setup.has(Option.NO_RING_SIZE) && setup.has(Option.ARBITER) ? RingOptions.exclusive() : RingOptions.exclusive(setup.has(Option.THREE_VOTERS) ? 3 : participants);
+        RingOptions options = setup.has(Option.NO_RING_SIZE) && setup.has(Option.ARBITER)
+                ? RingOptions.exclusive()
+                : RingOptions.exclusive(setup.has(Option.THREE_VOTERS) ? 3 : participants);
         if (setup.has(Option.CUSTOM_TIMES))
             options = options.withLeaseTime(
                     Duration.ofSeconds(setup.random("lease time").nextInt(2, 9)));

@@ -33,8 +33,7 @@ final class Rollouts {
         RingOptions options = switch (fault.random.nextInt(3)) {
             case 0 -> old.ringOptions().withLeaseTime(Duration.ofSeconds(fault.pick(List.of(2, 3, 5))));
             case 1 ->
-                old.resized(
-                        Math.max(1, old.ringOptions().expectedMembers().orElse(3) + fault.pick(List.of(-1, 1, 2))));
+                old.resized(Math.max(1, old.ringOptions().expectedMembers().orElse(3) + fault.pick(List.of(-1, 1, 2))));
             default -> old.ringOptions();
         };
         change(fault, old.next(options, false), "a rollout changes the application's settings, to " + options);

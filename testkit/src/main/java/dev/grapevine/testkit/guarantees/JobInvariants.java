@@ -117,8 +117,7 @@ final class JobInvariants {
             Event<Begins> before = started.put(run.fact().scheduledMillis(), run);
             checks.require(
                     before == null
-                            || Excuse.LOST_JOB_RECORD.applies(
-                                    checks, mayHaveLostRecord(history, before.at(), run.at()))
+                            || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, before.at(), run.at()))
                             || Excuse.CLOCK_SET_BACK.applies(
                                     checks, wrongClocks(history, run.at(), MAX_CLOCK_STEP_MILLIS) > 0.5)
                             || Quorums.excusesTwoOwners(history, checks, run.at()),

@@ -75,9 +75,10 @@ final class Quorums {
 
     /** Returns how long newcomers wait after the last write: the grace period or its lower bound, and 10 % for drift. */
     static double takeoverSeconds(History history, double at) {
-        double slowCalls = history.had(at - History.EVENTUALLY * 4, at, Cause.SLOW_ARBITER, Cause.ARBITER_OUTAGE, Cause.PAUSE)
-                ? 2 * CALL_SECONDS
-                : 0;
+        double slowCalls =
+                history.had(at - History.EVENTUALLY * 4, at, Cause.SLOW_ARBITER, Cause.ARBITER_OUTAGE, Cause.PAUSE)
+                        ? 2 * CALL_SECONDS
+                        : 0;
         return 1.1 * Math.max(history.setup().gracePeriod(), 4 * history.setup().slowness() + 4 + slowCalls);
     }
 
@@ -85,9 +86,12 @@ final class Quorums {
     static boolean mayHaveLostAllVoters(History history, double since, double at) {
         double healthy = history.lastHealthy(since);
         List<Instance> before = participants(history, healthy);
-        long ended = before.stream().filter(instance -> instance.stoppedAt() <= at).count();
-        return history.had(healthy, at, Cause.CRASH, Cause.ARBITER_OUTAGE, Cause.SLOW_ARBITER) && ended >= Math.min(before.size(), MAX_VOTERS)
-                || wasSeparated(history, healthy, at) && participantsBetween(history, healthy, at).anyMatch(instance -> instance.stoppedAt() <= at);
+        long ended =
+                before.stream().filter(instance -> instance.stoppedAt() <= at).count();
+        return history.had(healthy, at, Cause.CRASH, Cause.ARBITER_OUTAGE, Cause.SLOW_ARBITER)
+                        && ended >= Math.min(before.size(), MAX_VOTERS)
+                || wasSeparated(history, healthy, at)
+                        && participantsBetween(history, healthy, at).anyMatch(instance -> instance.stoppedAt() <= at);
     }
 
     /** Returns whether, by the end of a period, more voters may have stopped or paused than the ring tolerated. */
@@ -129,7 +133,9 @@ final class Quorums {
                         hasNoArbiter && hasWaited && hasSurplus
                                 || haveDifferentArbiters
                                         && (mayStartAlone || hasWaited && hasSurplus)
-                                        && recent.stream().anyMatch(instance -> instance.startedAt() >= since && mayHaveMissedTheRing(history, instance)))
+                                        && recent.stream()
+                                                .anyMatch(instance -> instance.startedAt() >= since
+                                                        && mayHaveMissedTheRing(history, instance)))
                 || Excuse.HIDDEN_SUSPEND.applies(checks, hidesASuspend(history, since, at));
     }
 
@@ -149,7 +155,8 @@ final class Quorums {
     private static boolean mayHaveMissedTheRing(History history, Instance newcomer) {
         double at = newcomer.startedAt() + MEETING_SECONDS;
         return wasSeparated(history, newcomer.startedAt(), at)
-                || RingInvariants.leased(history).stream().anyMatch(key -> !Tenure.isHeld(key.tenures(), at, owner -> true));
+                || RingInvariants.leased(history).stream()
+                        .anyMatch(key -> !Tenure.isHeld(key.tenures(), at, owner -> true));
     }
 
     private static boolean hidesASuspend(History history, double from, double to) {

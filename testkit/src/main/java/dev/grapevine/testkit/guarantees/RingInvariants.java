@@ -190,16 +190,22 @@ final class RingInvariants {
                 checks,
                 Quorums.hasArbiter(history, at)
                         && key.tenures.stream().noneMatch(tenure -> tenure.from < at)
-                        && (2 * participants.size() <= size || Quorums.participantsBetween(history, 0, at).count() - participants.size() > size / 2));
+                        && (2 * participants.size() <= size
+                                || Quorums.participantsBetween(history, 0, at).count() - participants.size()
+                                        > size / 2));
     }
 
     /** Returns whether all voters may have been lost since the ring last ran, and their grace period has not passed since a time. */
     private static boolean awaitsGracePeriod(History history, Checks checks, double ran, double from, double at) {
         return Excuse.GRACE_PERIOD.applies(
                 checks,
-                Quorums.participants(history, at).stream().anyMatch(instance -> instance.pod().hasArbiter())
+                Quorums.participants(history, at).stream()
+                                .anyMatch(instance -> instance.pod().hasArbiter())
                         && Quorums.mayHaveLostAllVoters(history, ran, at)
-                        && at <= from + Quorums.takeoverSeconds(history, at) + FAILOVER * history.setup().slowness());
+                        && at
+                                <= from
+                                        + Quorums.takeoverSeconds(history, at)
+                                        + FAILOVER * history.setup().slowness());
     }
 
     /** Returns whether a cold start waits for silent seeds and says so, or did until a moment ago. */
@@ -273,7 +279,9 @@ final class RingInvariants {
                 : history.had(gap.from(), gap.to(), Cause.ARBITER_OUTAGE) ? 1 : 0;
         return RESTART * history.setup().slowness()
                 + calls * Quorums.CALL_SECONDS
-                + (Quorums.mayHaveLostAllVoters(history, gap.from(), gap.to()) ? Quorums.takeoverSeconds(history, gap.to()) : 0);
+                + (Quorums.mayHaveLostAllVoters(history, gap.from(), gap.to())
+                        ? Quorums.takeoverSeconds(history, gap.to())
+                        : 0);
     }
 
     private static boolean couldTakeOver(History history, double from, double to) {
@@ -351,7 +359,9 @@ final class RingInvariants {
         for (Disturbance outage : history.disturbances(Cause.ARBITER_OUTAGE)) {
             // The last heartbeat may be a second old.
             double seconds = Math.min(history.setup().gracePeriod() - 1.1, outage.to() - outage.from());
-            if (Quorums.participants(history, outage.from()).size() < 2 || seconds <= 0 || !history.isAlone(outage, seconds)) continue;
+            if (Quorums.participants(history, outage.from()).size() < 2
+                    || seconds <= 0
+                    || !history.isAlone(outage, seconds)) continue;
             for (Owned key : keys)
                 if (Tenure.isHeld(key.tenures, outage.from() - History.SETTLING / 2, owner -> true))
                     checks.require(
