@@ -77,7 +77,7 @@ public final class Coordination {
     }
 
     /**
-     * Waits until this member has a lease. That takes milliseconds in a running group, and seconds at a cold start. Locks and jobs wait
+     * Waits until this member has a lease. In a running group that takes milliseconds, or with an arbiter about a second. A cold start takes longer. Locks and jobs wait
      * by themselves, but rate limiters fail open or closed until then.
      *
      * @param timeout positive

@@ -152,7 +152,7 @@ public final class JobTable {
     }
 
     void check(String job) {
-        if (has(job)) jobs.get(job).check();
+        if (jobs.get(job) instanceof JobMachine machine) machine.check();
     }
 
     void onRead(String key) {

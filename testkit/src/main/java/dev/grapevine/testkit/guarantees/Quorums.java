@@ -195,9 +195,13 @@ final class Quorums {
         return hasEnded && lost.size() > tolerated(history, since);
     }
 
-    /** Returns the participants that were declared failed while they ran, and so may have lost their votes. */
+    /** Returns the participants that were declared failed while they ran, or started cut off, and so may have no votes. */
     private static Set<String> cutOff(History history, double from, double to) {
         Set<String> names = new HashSet<>();
+        for (Instance participant : participants(history, to))
+            if (participant.startedAt() >= from
+                    && history.disturbances(participant.startedAt(), participant.startedAt(), Cause.PARTITION).stream()
+                            .anyMatch(partition -> partition.hits(participant))) names.add(participant.name());
         for (Event<MemberWorkload.DeclaredFailed> failed : history.events(MemberWorkload.DeclaredFailed.class))
             if (failed.at() >= from && failed.at() <= to)
                 for (Instance participant : participants(history, failed.at()))
