@@ -15,6 +15,8 @@ final class MemberLease {
     // A quarter of the shortest lease, and about a round trip between continents.
     static final long RETRY_NANOS = 250_000_000;
 
+    private static final long NEVER_REFUSED = Long.MAX_VALUE / 2;
+
     /** A renewal in flight. */
     private record Round(int number, Deadline sent) {}
 
@@ -30,6 +32,7 @@ final class MemberLease {
     private Deadline[] granted = {}; // by voter
     private Deadline[] usable = {}; // by voter: the part of the grant that is within the leader's authority
     private long[] heardNanos = {}; // by voter
+    private long[] refusedNanos = {}; // by voter: since when it has refused every renewal in this epoch
     private long[] roundTripNanos = {}; // by voter: the last one measured
     private long votersChangedNanos;
     private Authority leader = Authority.UNKNOWN;
@@ -47,6 +50,8 @@ final class MemberLease {
                 next.leaseQuorum() >= next.paxosQuorum(), "the voters of any lease overlap those of any eviction");
         Configuration previous = configuration;
         configuration = next;
+        refusedNanos = new long[next.voters().size()];
+        Arrays.fill(refusedNanos, NEVER_REFUSED);
         if (next.votersEpoch() == previous.votersEpoch() && next.voters().equals(previous.voters())) return;
         long[] heardBefore = heardNanos;
         long roundTripBefore = roundTripNanos();
@@ -99,6 +104,8 @@ final class MemberLease {
         roundTripNanos[index] = nowNanos - sent.nanos();
         if (index == 0 && renewal.epoch() == configuration.epoch())
             leader = new Authority(sent.nanos(), sent.nanos() + renewal.maxMillis() * 1_000_000L);
+        if (renewal.epoch() == configuration.epoch())
+            refusedNanos[index] = renewal.isGranted() ? NEVER_REFUSED : Math.min(refusedNanos[index], nowNanos);
         if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
         onGrant(index, sent, renewal.maxMillis());
         extend();
@@ -189,6 +196,11 @@ final class MemberLease {
                 Math.max(
                         votersChangedNanos + time.patienceNanos() + roundTripNanos(),
                         until.nanos() - time.silenceNanos()));
+    }
+
+    /** Returns when to give up on a voter that answers but does not grant, as after an eviction that it could not write. */
+    long refusingNanos(int index) {
+        return refusedNanos[index] + time.silenceNanos();
     }
 
     long lastHeardNanos() {

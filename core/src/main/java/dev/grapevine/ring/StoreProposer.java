@@ -172,11 +172,12 @@ final class StoreProposer implements Proposer {
         return null;
     }
 
-    /** Returns when a voter has not answered this one's renewals, or has sent none of its own, for half a lease. */
+    /** Returns when a voter has not granted this one's renewals, or has sent none of its own, for half a lease. */
     private long silentNanos(int other) {
         if (other == index) return Long.MAX_VALUE;
         long id = current.voters().get(other).id();
         long nanos = Math.min(lease.silentNanos(other), voter.silentNanos(id));
+        if (voter.hasEntry(self().id())) nanos = Math.min(nanos, lease.refusingNanos(other));
         return Math.min(nanos, unackedNanos.getOrDefault(id, Long.MAX_VALUE));
     }
 

@@ -301,4 +301,23 @@ class RecordsInArbiterTest {
                 .extracting(JobStatus.Run::outcome)
                 .containsExactly(JobStatus.Outcome.SUCCEEDED);
     }
+
+    @GrapevineTest(nodes = 3)
+    void aResumptionThatHasLostItsLockDoesNotUndoALaterPause(SimulatedCluster cluster) {
+        Store store = new Store(cluster);
+        List<JobRun> runs = schedule(cluster, "purge", EVERY_FIVE_SECONDS, JobOptions.DEFAULT);
+        group(cluster, 0).jobs().pause("purge").join();
+        store.beforeJobCall = member -> {
+            store.beforeJobCall = later -> {};
+            cluster.after(Duration.ZERO, () -> cluster.pause(0));
+        };
+        CompletableFuture<Void> resumed = group(cluster, 0).jobs().resume("purge");
+        cluster.runFor(ofSeconds(7));
+        group(cluster, 1).jobs().pause("purge").join();
+        runs.clear();
+        cluster.resume(0);
+        cluster.runFor(ofSeconds(40));
+        assertThat(resumed).isCompletedExceptionally();
+        assertThat(runs).isEmpty();
+    }
 }

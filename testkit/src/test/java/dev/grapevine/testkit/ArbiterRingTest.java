@@ -359,6 +359,20 @@ class ArbiterRingTest extends RingOnPods {
     }
 
     @Test
+    void aVoterThatCannotWriteAnEvictionDoesNotKeepTheLeaderWithoutALease() {
+        start(2, 1);
+        int paused = leader;
+        readTime = Duration.ofMillis(2_600); // the other's proposal is late, and so also evicts
+        beforeChange = index -> reachesArbiter = any -> any == paused;
+        cluster.pause(paused);
+        run(6);
+        cluster.resume(paused);
+        readTime = Duration.ZERO;
+        run(5);
+        assertOwnedWithin(0);
+    }
+
+    @Test
     void aSlowStoreDoesNotMakeTheMembersTakeTurnsAtLeading() {
         options = THREE.withGracePeriod(Duration.ofSeconds(20));
         start(2, 1);

@@ -34,6 +34,11 @@ record ControlChange(
     }
 
     private void change(Acquisition lock, List<Long> clocks) {
+        // It may have read the change of a later holder, and would write a version above that.
+        if (lock.state != Acquisition.State.HELD) {
+            abort(lock).accept(Failure.unanswered(List.of()));
+            return;
+        }
         JobRecord record = table.record(job);
         long now = table.clock.onRead(clocks, record.cursor());
         if (!record.exists() && !table.has(job)) {
