@@ -9,6 +9,7 @@ import dev.grapevine.NodeHealth;
 import dev.grapevine.RingOptions;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -299,6 +300,47 @@ class ArbiterRingTest extends RingOnPods {
         reachesArbiter = index -> true;
         run(10);
         assertOwnedWithin(20);
+    }
+
+    /** Faults a few round trips or seconds apart, so that they strike between the steps of one change. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("slow")
+    void faultsBetweenTheStepsOfAChangeNeverGiveAKeyTwoOwnersOrLeaveItWithoutOne(long seed) {
+        RandomGenerator random = new SplittableRandom(seed);
+        options = RingOptions.exclusive().withGracePeriod(Duration.ofSeconds(random.nextInt(20)));
+        start(random.nextInt(2, 5), seed);
+        BitSet blind = new BitSet();
+        BitSet busy = new BitSet();
+        reachesArbiter = index -> !blind.get(index);
+        for (int round = 0; round < 30; round++) {
+            int victim = random.nextInt(cluster.size());
+            int other = (victim + random.nextInt(1, cluster.size())) % cluster.size();
+            Duration length = Duration.ofMillis(random.nextInt(9_000));
+            int fault = random.nextInt(busy.get(victim) ? 5 : 9);
+            switch (fault) {
+                case 0 -> cluster.after(length, cluster.oneWay(victim, other)::heal);
+                case 1 -> cluster.after(length, cluster.partition(victim)::heal);
+                case 2 -> blind.flip(victim);
+                case 3 -> readTime = writeTime = Duration.ofMillis(1L << random.nextInt(13));
+                case 4 -> commitDelay = commitDelay.isZero() && random.nextBoolean() ? length : Duration.ZERO;
+                case 5, 6 -> cluster.node(victim).setTags(Map.of("weight", String.valueOf(random.nextInt(1, 4))));
+                case 7 -> cluster.restart(victim);
+                default -> {
+                    busy.set(victim);
+                    cluster.pause(victim);
+                    cluster.after(length, () -> {
+                        cluster.resume(victim);
+                        busy.clear(victim);
+                    });
+                }
+            }
+            cluster.runFor(Duration.ofMillis(random.nextInt(random.nextBoolean() ? 150 : 5_000)));
+        }
+        blind.clear();
+        commitDelay = Duration.ZERO;
+        run(9 + TAKEOVER + 60); // the faults end, and a store that stays slow takes a dozen calls
+        assertOwnedWithin(0);
     }
 
     static LongStream seeds() {

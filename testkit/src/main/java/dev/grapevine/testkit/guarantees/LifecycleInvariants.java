@@ -246,6 +246,12 @@ final class LifecycleInvariants {
         List<Lifecycle.Idle> first = nights.getOrDefault(false, List.of());
         List<Lifecycle.Idle> last = nights.getOrDefault(true, List.of());
         if (first.isEmpty() || last.size() != first.size() || history.had(0, history.now(), Cause.ROLLOUT)) return;
+        // A bystander may have been replaced by a participant, which has more to keep.
+        int surplus = history.events(Lifecycle.Idle.class).stream()
+                .filter(idle -> idle.instance().pod().isParticipant())
+                .mapToInt(idle -> idle.fact().isLastNight() ? 1 : -1)
+                .sum();
+        if (surplus > 0) return;
         BiConsumer<String, ToLongFunction<Lifecycle.Idle>> check = (what, value) -> checks.require(
                 last.stream().mapToLong(value).sum()
                         <= MAX_GROWTH * first.stream().mapToLong(value).sum(),
