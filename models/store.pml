@@ -79,6 +79,7 @@ inline adopt(who, next) {
   fi;
   WHEN(REFUSES(who) && key == Evicting, evictor = OWNER; key = Kept);
   WHEN(leader[epoch[who]] == who, authority[epoch[who]] = 0);
+  printf("%d adopts epoch %d\n", who, next);
   epoch[who] = next; announced = MAX(announced, next)
 }
 
@@ -86,7 +87,8 @@ inline adopt(who, next) {
 inline change(p, others) { d_step {
   IS_CURRENT(p) && VOTES(p) && chosen < EPOCHS && !IN(p, others) && !REFUSES(p) ->
   CHOOSE(p, others | BIT(p), inherits[chosen] && evictIn[p] > 0);
-  WRITE(MAX(GRACE(chosen), (WITHOUT_KEEPING_THE_GRACE_IN_A_CHANGE -> 0 : grace))); authority[chosen] = grace
+  WRITE(MAX(GRACE(chosen), (WITHOUT_KEEPING_THE_GRACE_IN_A_CHANGE -> 0 : grace))); authority[chosen] = grace;
+  printf("%d writes epoch %d: the set of voters is %d, and the grace period %d\n", p, chosen, voters[chosen], grace)
 } }
 
 proctype process(byte me) {
@@ -98,7 +100,8 @@ end:
 
   /* A member without a vote may replace the voters, but inherits their grace period. */
   :: d_step { key != HandedOn && announced == chosen && !IN(me, voters[chosen]) && chosen < EPOCHS ->
-       adopt(me, chosen); CHOOSE(me, BIT(me), true); WRITE(LONG); authority[chosen] = grace }
+       adopt(me, chosen); CHOOSE(me, BIT(me), true); WRITE(LONG); authority[chosen] = grace;
+       printf("%d has no vote, and writes epoch %d with itself as the only voter\n", me, chosen) }
 
   /* Only the writer and the previous voters learn a configuration from the store. They tell the others. */
   :: d_step { epoch[me] < chosen &&
@@ -108,8 +111,10 @@ end:
   :: d_step { epoch[me] + 1 < announced && (me == OWNER || IN(me, voters[announced - 1])) -> adopt(me, announced - 1) }
 
   /* A voter refuses the owner's lease from the moment at which it starts to write the eviction. */
-  :: d_step { me != OWNER && IS_CURRENT(me) && VOTES(me) && key == Kept && evictIn[me] == 0 -> key = Evicting; evictor = me }
+  :: d_step { me != OWNER && IS_CURRENT(me) && VOTES(me) && key == Kept && evictIn[me] == 0 ->
+       key = Evicting; evictor = me; printf("%d starts to write the eviction of the owner\n", me) }
   :: d_step { REFUSES(me) && key == Evicting && (IS_CURRENT(me) || WITHOUT_COMPARE_AND_SET) ->
+       printf("the eviction by %d takes effect\n", me);
        assert(!(REACH_EVICTION_BY_THE_NEWCOMER && me == NEWCOMER && inherits[chosen]));
        HAND_ON(epoch[me] + 1) }
   od
@@ -122,24 +127,27 @@ init {
 end:
   do
   :: d_step { ANSWERS(0) && ANSWERS(1) && ANSWERS(2) && ANSWERS(3) ->
+       printf("the owner gets a lease in epoch %d\n", epoch[OWNER]);
        assert(key != HandedOn);
        assert(!(REACH_LEASE_FROM_NEW_VOTERS && voters[epoch[OWNER]] == BIT(NEWCOMER)));
        isLeased = true; EACH(PROMISE) }
 
   /* The leader's heartbeat gives it authority, counted from the start of a write that it knows to have succeeded. */
-  :: d_step { LEADS -> WRITE(GRACE(chosen)); authority[chosen] = grace; isResponseLate = WITHOUT_COUNTING_FROM_THE_CALL }
-  :: d_step { LEADS && isResponseLate -> authority[chosen] = grace }
+  :: d_step { LEADS -> WRITE(GRACE(chosen)); authority[chosen] = grace; isResponseLate = WITHOUT_COUNTING_FROM_THE_CALL;
+       printf("%d writes a heartbeat with the grace period %d\n", leader[chosen], grace) }
+  :: d_step { LEADS && isResponseLate -> authority[chosen] = grace; printf("its response arrives\n") }
   :: d_step { LEADS && GRACE(chosen) == SHORT && grace == LONG ->
        WHEN(!WITHOUT_LOWERING_AUTHORITY_FIRST, authority[chosen] = MIN(authority[chosen], SHORT));
-       isHeartbeatLate = true }
-  :: d_step { isHeartbeatLate -> WRITE(SHORT) }
+       isHeartbeatLate = true; printf("a heartbeat of %d times out\n", leader[chosen]) }
+  :: d_step { isHeartbeatLate -> WRITE(SHORT); printf("that heartbeat takes effect\n") }
 
   /* Anybody may start a new ring once the record has been unchanged for its grace period. */
   :: d_step { key != HandedOn && (takeoverIn == 0 || WITHOUT_WAIT_FOR_THE_GRACE_PERIOD) ->
+       printf("a newcomer takes over\n");
        assert(!(REACH_TAKEOVER && epoch[OWNER] == EPOCHS));
        HAND_ON((WITHOUT_EPOCH_FROM_THE_RECORD -> epoch[NEWCOMER] : chosen) + 1) }
 
-  :: d_step { key != HandedOn -> isLeased = false; DOWN(takeoverIn); EACH(TICK);
+  :: d_step { key != HandedOn -> printf("a tick passes\n"); isLeased = false; DOWN(takeoverIn); EACH(TICK);
        DOWN(authority[0]); DOWN(authority[1]); DOWN(authority[2]) }
   od
 }

@@ -263,6 +263,8 @@ final class LifecycleInvariants {
         boolean hasJobs = history.setup().workloads().contains("jobs");
         if (Excuse.LOST_JOB_RECORD.applies(
                 checks, hasJobs && JobInvariants.mayHaveLostRecord(history, 0, history.now()))) return;
+        // Two members that lose their path between the nights need a relay from then on.
+        if (history.setup().has(Option.DISCONNECTED_PAIR)) return;
         check.accept("the traffic", Lifecycle.Idle::bytesPerSecond);
     }
 }
