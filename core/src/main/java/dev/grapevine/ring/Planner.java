@@ -152,11 +152,14 @@ final class Planner {
                 inheritedMillis);
     }
 
-    /** A majority of the voters has a group's records. Only members can pass them on, and those that leave have done so. */
+    /**
+     * A majority of the voters has a group's records. Only members can pass them on, and those that leave have done so. One
+     * that has not reported in this epoch may be giving up its entry.
+     */
     private boolean canHandOver(List<Entry> entries) {
         List<Process> members = processes(entries);
         return current.voters().stream()
-                        .filter(voter -> members.contains(voter) || isLeaving(voter))
+                        .filter(voter -> members.contains(voter) && connected.contains(voter.id()) || isLeaving(voter))
                         .count()
                 >= current.paxosQuorum();
     }

@@ -158,6 +158,8 @@ class LeaseOwnershipTest {
         commit(List.of(self, N2, N3), self, N2);
         grantLease(self, N2, N3);
         receive(new Renew(
+                EPOCH, N2.id(), 0, new Report("", WEIGHT, FixedContext.ATTRIBUTES, false, false, false, false)));
+        receive(new Renew(
                 EPOCH,
                 N3.id(),
                 0,

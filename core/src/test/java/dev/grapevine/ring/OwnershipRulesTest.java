@@ -8,6 +8,8 @@ import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,6 +59,27 @@ class OwnershipRulesTest {
         own.in(table, "a", 1);
         assertThat(own.in(table, "a", 3)).isEqualTo(new OwnSlots().in(table, "a", 3));
         assertThat(own.in(table, "b", 3)).isEqualTo(new OwnSlots().in(table, "b", 3));
+    }
+
+    @Test
+    void aVoterThatMayBeGivingUpItsEntryDoesNotCountForAChangeOfVoters() {
+        List<Process> voters = List.of(new Process("a", 1), new Process("b", 2), new Process("c", 3));
+        List<Configuration.Entry> entries = voters.stream()
+                .limit(2)
+                .map(voter -> new Configuration.Entry(voter, 1, FixedContext.ATTRIBUTES, 1, 1))
+                .toList();
+        Planner planner = new Planner(new Configuration(1, 1, 1, 3, voters, "", entries, Attributes.NO_ARBITER, 0), 1);
+        planner.onJoin(3, report("c"));
+        planner.onJoin(4, report("d"));
+        Supplier<List<Process>> next = () -> planner.plan(voters.getLast(), Set.of(1L), Set.of(), Set.of(2L, 3L), false)
+                .voters();
+        assertThat(next.get()).as("b alone has the records of a group").isEqualTo(voters);
+        planner.onReport(2, report(""));
+        assertThat(next.get()).contains(new Process("d", 4));
+    }
+
+    private static RingMessage.Report report(String joinAs) {
+        return new RingMessage.Report(joinAs, 1, FixedContext.ATTRIBUTES, false, false, false, false);
     }
 
     @Test
