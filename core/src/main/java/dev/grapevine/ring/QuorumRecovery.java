@@ -61,7 +61,7 @@ final class QuorumRecovery {
 
     private record Round(Poll poll, Set<String> asked, Map<String, PollReply> replies, long timeoutNanos) {}
 
-    final Departures departures = new Departures();
+    final DepartedProcesses departures = new DepartedProcesses();
     private final @Nullable StoreRegister store;
     private Configuration current = Configuration.NONE;
     private State state = Idle.IMPOSSIBLE;

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Which processes of the configuration are known to have stopped for good, so that a recovery need not wait for them. */
-final class Departures {
+final class DepartedProcesses {
     private final Map<String, Address> lastAddresses = new TreeMap<>(); // of processes that are not live
     private final Set<Long> departed = new TreeSet<>();
     private Configuration current = Configuration.NONE;
