@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The drills with a real PostgreSQL and HikariCP, and those that concern the pool. */
+@Tag("long")
 class PostgresDrillIT extends ArbiterDrills {
     @TempDir
     static Path folder;
