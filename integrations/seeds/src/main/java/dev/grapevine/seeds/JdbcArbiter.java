@@ -67,13 +67,22 @@ public final class JdbcArbiter implements Arbiter {
         return records.call((session, table) -> {
             String sql = "SELECT record_value FROM " + table + " WHERE record_name = ?";
             for (int attempt = 0; attempt < MAX_READS; attempt++) {
-                Optional<String> value = session.query(sql, row -> row.getString(1), name).stream()
-                        .findAny();
+                Optional<String> value = select(session, sql, name);
                 if (isCurrent(session, table, name, value.map(RecordNames::hash).orElse("none"))) return value;
+                // Over a slow link the row may change between any two statements. A replica refuses a locking read.
+                try {
+                    return select(session, sql + " FOR UPDATE", name);
+                } catch (SQLException e) {
+                    if (SqlFailures.isSlowOrAbsent(e)) throw e; // otherwise a replica or a dialect has refused it
+                }
             }
             throw new SQLException(
                     "queries of " + table + " return outdated rows: use a data source that reads from the primary");
         });
+    }
+
+    private static Optional<String> select(SqlSession session, String sql, String name) throws SQLException {
+        return session.query(sql, row -> row.getString(1), name).stream().findAny();
     }
 
     // A replica refuses an UPDATE, and a proxy sends it to the primary. If the value is current, it writes nothing.

@@ -2,8 +2,14 @@ package dev.grapevine.seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,5 +29,29 @@ class JdbcArbiterTest {
         assertThat(arbiter.compareAndSet("shop/jobs", "ONE", "three")).isFalse();
         assertThat(arbiter.compareAndSet("shop/jobs", "one", "four")).isTrue();
         assertThat(arbiter.read("shop/jobs")).contains("four");
+    }
+
+    @Test
+    void aReadSucceedsAlthoughTheRowChangesBetweenAnyTwoStatements() throws SQLException {
+        JdbcDataSource database = new JdbcDataSource();
+        database.setURL("jdbc:h2:mem:arbiterOverASlowLink;DB_CLOSE_DELAY=-1");
+        JdbcArbiter leader = JdbcArbiter.of(database);
+        leader.compareAndSet("ring", null, "0");
+        AtomicInteger heartbeats = new AtomicInteger();
+        Connection connection = database.getConnection();
+        Connection slow = proxy(Connection.class, (self, method, arguments) -> {
+            if (method.getName().equals("prepareStatement"))
+                leader.compareAndSet(
+                        "ring", String.valueOf(heartbeats.get()), String.valueOf(heartbeats.incrementAndGet()));
+            return method.invoke(connection, arguments);
+        });
+        DataSource overSlowLink = proxy(
+                DataSource.class, (self, method, arguments) -> method.getName().equals("getConnection") ? slow : false);
+
+        assertThat(JdbcArbiter.of(overSlowLink).read("ring")).contains(String.valueOf(heartbeats.get()));
+    }
+
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 }
