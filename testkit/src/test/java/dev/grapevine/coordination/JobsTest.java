@@ -259,6 +259,17 @@ class JobsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void aClockThatIsSetBackByMinutesDoesNotHandTheScheduleToOneThatIsADayAhead(SimulatedCluster cluster) {
+        List<JobRun> runs = deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT, run -> {});
+        cluster.node(2).close();
+        cluster.simulation().setWallOffset(cluster.host(0), ofHours(24).toMillis());
+        cluster.runFor(ofSeconds(10));
+        cluster.simulation().setWallOffset(cluster.host(1), -ofSeconds(60).toMillis());
+        cluster.runFor(ofSeconds(90));
+        assertThat(gaps(runs)).containsOnly(1L);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     @Tag("slow")
     void aJobRunsOnTimeOnAMemberWhoseClockIsBehind(SimulatedCluster cluster) {
         start(cluster);

@@ -17,13 +17,16 @@ final class GroupClock {
 
     /**
      * Returns the median. Of two, it is the lower, so that nothing runs early, unless that one has been set back.
+     * If the higher is hours ahead, the schedule rather waits for the lower, for as long as that repeats nothing.
      *
      * @param clocks in ascending order
      * @param passed a time that the group has already reached
      */
     long onRead(List<Long> clocks, long passed) {
         long lower = clocks.get((clocks.size() - 1) / 2);
-        readMillis = lower < passed - MAX_SKEW_MILLIS ? clocks.get(clocks.size() / 2) : lower;
+        long higher = clocks.get(clocks.size() / 2);
+        long tolerance = higher > passed + JobPolicy.MAX_CLOCK_STEP ? JobPolicy.MAX_CLOCK_STEP : MAX_SKEW_MILLIS;
+        readMillis = lower < passed - tolerance ? higher : lower;
         readNanos = group.nowNanos;
         return readMillis;
     }

@@ -24,7 +24,7 @@ public record JobPolicy(
         int maxRetries,
         long retryDelay) {
     /** A clock that goes back further has been corrected, and the schedule follows it, as in cron(8). */
-    private static final long MAX_CLOCK_STEP = Duration.ofHours(3).toMillis();
+    static final long MAX_CLOCK_STEP = Duration.ofHours(3).toMillis();
 
     private static final int MAX_BACKOFF_FACTOR = 64;
 
