@@ -27,7 +27,7 @@ final class GroupHealth implements NodeHealth.Check {
 
     private List<NodeHealth.Reason> find(GroupMachine machine) {
         List<NodeHealth.Reason> found = new ArrayList<>();
-        List<String> silent = machine.silentMembers(STALL.toNanos());
+        List<String> silent = machine.silentMembers();
         if (!silent.isEmpty())
             found.add(new NodeHealth.Reason(
                     NodeHealth.Kind.COORDINATION_STALLED,

@@ -1,10 +1,10 @@
-package dev.grapevine.ring;
+package dev.grapevine.protocol;
 
 /**
- * Counts outages of a ring that follow each other closely as one. In a crash loop each is short, and a new configuration
+ * Counts outages that follow each other closely as one. In a crash loop each is short, and a new configuration
  * looks sound until its dead members are found out, yet some keys are hardly ever served.
  */
-final class OutageSeries {
+public final class OutageSeries {
     // Longer than any single failover, and within the 30 s of the guarantee failures-are-reported.
     private static final long MIN_LENGTH_NANOS = 20_000_000_000L;
     // Just over the default lease, for which a dead member may go unnoticed.
@@ -14,15 +14,16 @@ final class OutageSeries {
     private long lastNanos = -MAX_GAP_NANOS;
     private boolean hadOutage;
 
-    /** @param hasOutage whether this node knows of keys that nobody serves */
-    void update(boolean hasOutage, long nowNanos) {
+    /** @param hasOutage whether there is one now */
+    public void update(boolean hasOutage, long nowNanos) {
         if (hadOutage) lastNanos = nowNanos;
         hadOutage = hasOutage;
         if (nowNanos - lastNanos >= MAX_GAP_NANOS) firstNanos = nowNanos;
         if (hasOutage) lastNanos = nowNanos;
     }
 
-    boolean isLong() {
+    /** Returns whether the present series has lasted for 20 s. It ends after 5 s without an outage. */
+    public boolean isLong() {
         return lastNanos - firstNanos >= MIN_LENGTH_NANOS;
     }
 }

@@ -65,9 +65,7 @@ final class ClaimBarrier {
         long now = context.nowNanos();
         if (current.versionHash() != members.versionHash()) {
             if (agreed != null && !current.isSubsetOf(members)) agreed = null; // grants outlast a departure
-
             links = null;
-
             reportNanos = now;
             lastRetryNanos = now + patienceNanos(current.live().size());
         }

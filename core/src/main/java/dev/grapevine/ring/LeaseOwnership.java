@@ -5,6 +5,7 @@ import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.MemberTree;
+import dev.grapevine.protocol.OutageSeries;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMessage.BatchRenew;
 import dev.grapevine.ring.RingMessage.BatchRenewal;

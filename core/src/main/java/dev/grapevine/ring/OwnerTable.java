@@ -38,7 +38,6 @@ public final class OwnerTable implements Recordable {
     private static final Comparator<Participant> BY_NAME = Comparator.comparing(Participant::name);
 
     private final List<Participant> participants;
-
     private final long[] hashes;
     private final int[] weights;
     private @Nullable Cache cache; // races are benign
@@ -66,11 +65,9 @@ public final class OwnerTable implements Recordable {
             Participant participant = participants.get(i);
             while (j < old.size() && old.get(j) != participant && BY_NAME.compare(old.get(j), participant) <= 0) j++;
             if (previous != null && j < old.size() && old.get(j) == participant) {
-
                 hashes[i] = previous.hashes[j];
                 weights[i] = previous.weights[j++];
             } else {
-
                 hashes[i] = Hash.of(participant.name());
                 weights[i] = participant.weight();
             }

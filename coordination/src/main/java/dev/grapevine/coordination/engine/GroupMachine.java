@@ -2,6 +2,7 @@ package dev.grapevine.coordination.engine;
 
 import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Invariant;
+import dev.grapevine.protocol.OutageSeries;
 import dev.grapevine.ring.GroupView;
 import java.util.BitSet;
 import java.util.List;
@@ -36,6 +37,8 @@ public final class GroupMachine {
     private final BucketClient limits;
     private final BucketOwner bucketOwner;
     private final JobTable jobs;
+    private final OutageSeries stalls = new OutageSeries(); // across epochs, each of which begins its waits anew
+    private List<String> lastSilent = List.of();
     private long endEpochNanos;
 
     /** Creates the machine. The salt need only be hard to guess from outside. */
@@ -106,6 +109,9 @@ public final class GroupMachine {
         buckets.sweep(group.nowNanos);
         registers.sweep();
         jobs.onSecond();
+        List<String> silent = group.silentMembers(SECOND_NANOS);
+        stalls.update(!silent.isEmpty(), group.nowNanos);
+        if (!silent.isEmpty()) lastSilent = silent;
     }
 
     /** Handles a peer's RPC, and returns the response. */
@@ -212,8 +218,8 @@ public final class GroupMachine {
                 && group.channels.values().stream().allMatch(channel -> channel.unacked.isEmpty());
     }
 
-    /** Returns the members that have kept this node waiting for longer than this. */
-    public List<String> silentMembers(long nanos) {
-        return group.silentMembers(nanos);
+    /** Returns the members that this node has last waited for, if such waits have gone on for longer than a failover takes. */
+    public List<String> silentMembers() {
+        return stalls.isLong() ? lastSilent : List.of();
     }
 }

@@ -20,14 +20,18 @@ import org.junit.jupiter.api.Test;
 
 class GroupMachineTest {
     private static final long SECOND = 1_000_000_000;
-    private static final GroupView VIEW = new GroupView(
-            1,
-            List.of("a", "b"),
-            new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0, Limits.DEFAULT),
-            new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
-            List.of("a", "b"),
-            List.of(),
-            1);
+    private static final GroupView VIEW = view(1);
+
+    private static GroupView view(long epoch) {
+        return new GroupView(
+                epoch,
+                List.of("a", "b"),
+                new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0, Limits.DEFAULT),
+                new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
+                List.of("a", "b"),
+                List.of(),
+                1);
+    }
 
     private record Peer(String name, long id, int zone, long since) implements MemberTree.Peer {}
 
@@ -120,14 +124,27 @@ class GroupMachineTest {
         List<ChargeResult> results = new ArrayList<>();
         machine.limits().take(new Charge(7, SECOND, 10, 1), 60 * SECOND, results::add);
         machine.end();
-        machine.begin(VIEW, 21 * SECOND, 0);
+        for (int second = 1; second <= 22; second++) machine.begin(VIEW, second * SECOND, 0);
         machine.onRequest("b", new Frame(2, 0, 1, List.of(new GroupMessage.Synced())));
         machine.onRequest("stranger", new Frame(1, 0, 0, List.of(new GroupMessage.Synced())));
-        assertThat(machine.silentMembers(20 * SECOND)).containsExactly("b");
+        assertThat(machine.silentMembers()).containsExactly("b");
         assertThat(results).isEmpty();
         machine.onRequest("b", new Frame(1, 0, 1, List.of(new GroupMessage.Synced())));
         assertThat(results).containsExactly(new ChargeResult(9, 0));
-        assertThat(machine.silentMembers(0)).isEmpty();
+        for (int second = 23; second <= 28; second++) machine.begin(VIEW, second * SECOND, 0);
+        assertThat(machine.silentMembers()).isEmpty();
+    }
+
+    @Test
+    void newEpochsDoNotHideAMemberThatStaysSilent() {
+        GroupMachine machine = machine();
+        machine.limits().take(new Charge(7, SECOND, 10, 1), 60 * SECOND, result -> {});
+        machine.end();
+        for (int second = 1; second < 24; second++) {
+            machine.begin(view(1 + second / 6), second * SECOND, 0);
+            machine.end();
+        }
+        assertThat(machine.silentMembers()).containsExactly("b");
     }
 
     @Test
