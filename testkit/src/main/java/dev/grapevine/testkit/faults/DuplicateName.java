@@ -10,8 +10,10 @@ import dev.grapevine.testkit.history.Setup.Option;
  * neither a process of the history nor a disturbance.
  */
 public final class DuplicateName {
+    /** The second process ends at most this many seconds after a fault has begun. */
+    public static final double POLL_INTERVAL = 0.1;
+
     private static final double MAX_SECONDS = 120;
-    private static final double POLL_INTERVAL = 0.1;
 
     /** A second process starts with this one's name. */
     record ImpostorStarted() {}

@@ -185,6 +185,7 @@ final class HandoffInvariants {
                 tenures.getOrDefault(RingWorkload.resource(view.ring(), view.key()), List.of()).stream()
                         .filter(next -> next.from >= end.from() && history.isAlone(end, next.from - end.from()))
                         .findFirst()
+                        .filter(next -> view.candidates().contains(next.owner.name()))
                         .ifPresent(next -> checks.require(
                                 view.replicas().contains(next.owner.name()),
                                 next.from,

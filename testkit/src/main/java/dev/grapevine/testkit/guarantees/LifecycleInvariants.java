@@ -79,8 +79,16 @@ final class LifecycleInvariants {
     }
 
     private static boolean hadNoReadyPeer(History history, Event<?> event) {
-        return history.instances().stream()
-                .noneMatch(other -> other.readyAt() < event.at() - History.EVENTUALLY && other.endedAt() > event.at());
+        return history.events(Lifecycle.Ready.class).stream()
+                .filter(ready -> ready.at() < event.at() - History.EVENTUALLY)
+                .noneMatch(ready -> ready.instance().endedAt() > event.at() && !cannotBeInSync(history, ready));
+    }
+
+    /** One that has given up on its seeds is ready with nothing. It vouches for others only once it has met one that has the data. */
+    private static boolean cannotBeInSync(History history, Event<Lifecycle.Ready> ready) {
+        return ready.fact().peers().isEmpty()
+                && history.instances().stream()
+                        .noneMatch(other -> other.readyAt() < ready.at() && other.endedAt() > ready.at());
     }
 
     private static void noFalseFailure(History history, Checks checks) {
@@ -120,7 +128,8 @@ final class LifecycleInvariants {
         return history.events(DuplicateName.ImpostorStopped.class).stream()
                 .anyMatch(stopped -> stopped.instance() == instance
                         && history.had(
-                                stopped.at(), stopped.at() + history.setup().slowness()));
+                                stopped.at() - DuplicateName.POLL_INTERVAL,
+                                stopped.at() + history.setup().slowness()));
     }
 
     private static void coldStartIsReady(History history, Checks checks) {

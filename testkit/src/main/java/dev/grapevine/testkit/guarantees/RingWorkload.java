@@ -25,8 +25,9 @@ final class RingWorkload implements Workload {
 
     static final List<String> KEYS = List.of("k0", "k1", "k2", "k3", "k4", "k5");
 
-    /** How one member sees a key: its preference list, and whether it owns the key and has a token for it. */
-    record View(String ring, String key, List<String> replicas, boolean owns, boolean hasToken) {}
+    /** How one member sees a key: its preference list, all that can own keys, and whether it owns the key and has a token for it. */
+    record View(
+            String ring, String key, List<String> replicas, List<String> candidates, boolean owns, boolean hasToken) {}
 
     /** The revocation listener for a key runs until the given time. */
     record Revoking(String resource, double until) {}
@@ -113,6 +114,7 @@ final class RingWorkload implements Workload {
                 name,
                 key,
                 ring.owners(key, 2),
+                ring.owners(key, Integer.MAX_VALUE),
                 ring.owns(key),
                 ring.fencingToken(key).isPresent()));
     }
