@@ -77,6 +77,27 @@ class RingConfigTest {
         assertThatThrownBy(() -> RingOptions.DEFAULT.withTag("", "worker")).hasMessage("tag key must not be empty");
     }
 
+    @Test
+    void theTimesOfARingHaveRangesAndNeedAnExclusiveRing() {
+        RingOptions exclusive = RingOptions.exclusive();
+        for (Duration period : List.of(Duration.ZERO, Duration.ofHours(1)))
+            assertThat(exclusive.withGracePeriod(period).gracePeriod()).isEqualTo(period);
+        for (Duration period : List.of(Duration.ofNanos(-1), Duration.ofMillis(3_600_001), Duration.ofDays(1L << 40)))
+            assertThatThrownBy(() -> exclusive.withGracePeriod(period)).hasMessageContaining("from 0 to 1 h");
+        for (Duration time : List.of(Duration.ofMillis(999), Duration.ofMillis(300_001)))
+            assertThatThrownBy(() -> exclusive.withLeaseTime(time)).hasMessageContaining("from 1 s to 5 min");
+        assertThatThrownBy(() -> RingOptions.DEFAULT.withGracePeriod(Duration.ZERO))
+                .hasMessageContaining("only an exclusive ring");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aRingWithoutASizeNeedsAnArbiter(SimulatedCluster cluster) {
+        assertThatThrownBy(() -> cluster.node(1).ring("r", RingOptions.exclusive()))
+                .hasMessageEndingWith("set an arbiter on the node's builder, or give the ring's size");
+        assertThat(cluster.node(1).ring("r", RingOptions.exclusive(2)).isExclusive())
+                .isTrue();
+    }
+
     @GrapevineTest(nodes = 2, seeds = 1)
     void aNodeOpensAtMostSixtyFourRings(SimulatedCluster cluster) {
         for (Grapevine node : cluster.nodes()) {

@@ -60,6 +60,18 @@ class ArbiterJobStoreTest implements ArbiterJobStore.Calls {
         return count;
     }
 
+    /** Members of later releases find this text in the store. */
+    @Test
+    void theStoredTextOfARegisterStaysTheSame() {
+        Register paused = new Register(
+                Keys.CONTROL_LOCK + "j", 7, 2, "a", Register.encode(new JobControl(true, 5, 6, Headers.NONE)), 1);
+        String text = "job1:AS0HAgFhAwEFBgA=";
+
+        assertThat(RegisterText.encode(paused)).isEqualTo(text);
+        assertThat(JobControl.of(RegisterText.decode(paused.key(), text)).isPaused())
+                .isTrue();
+    }
+
     private long storedToken() {
         return RegisterText.decode(KEY, Objects.requireNonNull(records.get(KEY)))
                 .token();

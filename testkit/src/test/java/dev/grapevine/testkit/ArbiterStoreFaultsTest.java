@@ -1,0 +1,129 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.NodeHealth;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A ring with an arbiter through outages, slow calls and late writes of its store. */
+class ArbiterStoreFaultsTest extends RingWithArbiter {
+    @ParameterizedTest
+    @CsvSource({"2," + GRACE, "5," + GRACE, "2,200"})
+    @Tag("slow")
+    void connectedMembersRideOutAnOutageForTheGracePeriod(int pods, int seconds) {
+        if (seconds != GRACE) options = THREE.withGracePeriod(Duration.ofSeconds(seconds));
+        start(pods, 1);
+        reachesArbiter = index -> false;
+        cluster.add(); // it waits, and costs the others nothing
+        assertKeepsItsLease(seconds - 1, IntStream.range(0, pods).toArray());
+        assertThat(cluster.up()).allMatch(node -> node.health().has(NodeHealth.Kind.ARBITER_FAILING));
+        run(1);
+        assertThat(keysOf(0)).isZero();
+        reachesArbiter = index -> true;
+        assertOwnedWithin(3);
+    }
+
+    @Test
+    void duringAnOutageTheRingStopsForAsLongAsAMemberIsMissing() {
+        start(3, 1);
+        reachesArbiter = index -> false;
+        Fault cut = cluster.partition(2);
+        run(20);
+        assertThat(reason(0, NodeHealth.Kind.RING_UNAVAILABLE)).contains("arbiter");
+        cut.heal();
+        assertOwnedWithin(10);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0", "1"})
+    void oneMemberThatReachesTheStoreKeepsTheRingRunning(int member) {
+        start(2, 1);
+        reachesArbiter = index -> index == member;
+        assertKeepsItsLease(2 * GRACE, 0, 1);
+    }
+
+    /** The survivor waits for a heartbeat, a read and a write, and then for two more writes: an eviction and a lease. */
+    @ParameterizedTest
+    @CsvSource({"0,2500,0", "0,2500,1", "9900,9900,0", "9900,9900,1"})
+    @Tag("slow")
+    void aSlowStoreDelaysAFailoverButDoesNotPreventIt(int readMillis, int writeMillis, int crashed) {
+        start(2, 1);
+        readTime = Duration.ofMillis(readMillis);
+        writeTime = Duration.ofMillis(writeMillis);
+        assertKeepsItsLease(30, 0, 1);
+        assertThat(cluster.up())
+                .anyMatch(node -> node.health().reasons().toString().contains("the arbiter is slow"));
+        cluster.powerOff(crashed);
+        assertOwnedWithin(6 + 5 * writeMillis / 1_000);
+        assertKeepsItsLease(120, 1 - crashed);
+    }
+
+    @Test
+    void aVoterThatCannotWriteAnEvictionDoesNotKeepTheLeaderWithoutALease() {
+        start(2, 1);
+        int paused = leader;
+        readTime = Duration.ofMillis(2_600); // the other's proposal is late, and so also evicts
+        beforeChange = index -> reachesArbiter = any -> any == paused;
+        cluster.pause(paused);
+        run(6);
+        cluster.resume(paused);
+        readTime = Duration.ZERO;
+        run(5);
+        assertOwnedWithin(0);
+    }
+
+    @Test
+    void aSlowStoreDoesNotMakeTheMembersTakeTurnsAtLeading() {
+        options = THREE.withGracePeriod(Duration.ofSeconds(20));
+        start(2, 1);
+        readTime = writeTime = Duration.ofSeconds(6);
+        run(60);
+        changes = 0;
+        assertKeepsItsLease(200, 0, 1);
+        assertThat(changes).isZero();
+    }
+
+    @Test
+    void writesThatTakeEffectAfterTheyHaveFailedEndAFailover() {
+        start(3, 1);
+        commitDelay = Duration.ofSeconds(3);
+        cluster.powerOff(0);
+        run(20);
+        commitDelay = Duration.ZERO;
+        assertOwnedWithin(6);
+    }
+
+    @Test
+    void aLateWriteThatLeavesOneVoterDoesNotShortenTheGracePeriodOfTwo() {
+        start(2, 1);
+        commitDelay = Duration.ofSeconds(10);
+        Fault blip = cluster.partition(1);
+        run(3);
+        reachesArbiter = index -> index == 2;
+        commitDelay = Duration.ZERO;
+        blip.heal();
+        cluster.partition(0, 1);
+        cluster.add();
+        run(GRACE - 10);
+        assertThat(keysOf(0) + keysOf(1)).isEqualTo(KEYS.size());
+        cluster.eventually("the newcomer takes over", Duration.ofSeconds(TAKEOVER), () -> keysOf(2) == KEYS.size());
+    }
+
+    @Test
+    @Tag("slow")
+    void aDeletedRecordIsWrittenAgain() {
+        start(3, 1);
+        cluster.partition(2);
+        run(30);
+        revocations = 0;
+        arbiter.clear();
+        run(60);
+        assertThat(revocations).isZero();
+        assertThat(keysOf(2)).isZero();
+    }
+}
