@@ -6,6 +6,7 @@ import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.state.RetiredOrigins.Position;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,10 +116,12 @@ final class HistoryGuard {
     private void skipTo(Position peer) {
         long missed = peer.count() - logs.position().count();
         reconciliation.abort();
-        int keys = context.store.forget(log -> mayBeForgotten(log, peer));
+        Map<StateKey, Entry> dropped = context.store.forget(log -> mayBeForgotten(log, peer));
         logs.retired = RetiredOrigins.emptyAt(peer);
-        if (keys > 0) CoverageProbe.STATE_SET_ASIDE.hit();
-        if (keys > 0) context.publish(new StateEvent.SetAside(keys, missed, context.nowNanos));
+        if (dropped.isEmpty()) return;
+        CoverageProbe.STATE_SET_ASIDE.hit();
+        String reason = "this node was away while " + missed + " writers came and went";
+        context.publish(new StateEvent.SetAside(dropped, reason, context.nowNanos));
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.core.Convergence;
 import dev.grapevine.core.Event;
 import java.util.List;
+import java.util.Map;
 
 /** A change of replicated state as this node sees it. */
 public sealed interface StateEvent extends Event {
@@ -36,11 +37,12 @@ public sealed interface StateEvent extends Event {
     record CapacityExceeded(long bytes, long limit) implements StateEvent {}
 
     /**
-     * This node's shared entries were older than the history that its peers remember, so it has dropped them and fetches the
-     * state again. Precedes the {@link Persist} event that deletes them.
+     * This node has dropped shared entries that it must not merge with the cluster's. Precedes the {@link Persist} event that
+     * deletes them, and may come any number of times.
      *
-     * @param missedWriters how many processes that wrote have ended without its knowledge
+     * @param entries as they were before they were dropped
+     * @param reason a clause for people, such as "this node was apart for longer than maxSeparation"
      * @param atNanos on the machine's clock
      */
-    record SetAside(int keys, long missedWriters, long atNanos) implements StateEvent {}
+    record SetAside(Map<StateKey, Entry> entries, String reason, long atNanos) implements StateEvent {}
 }

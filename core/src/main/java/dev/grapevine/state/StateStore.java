@@ -488,10 +488,10 @@ public final class StateStore {
         }
     }
 
-    /** Drops all that some origins wrote, as if it had never arrived. Returns the number of keys that had any of it. */
-    int forget(Predicate<OriginLog> selected) {
+    /** Drops all that some origins wrote, as if it had never arrived. Returns the entries that had any of it. */
+    Map<StateKey, Entry> forget(Predicate<OriginLog> selected) {
         List<OriginLog> forgotten = logs.all().stream().filter(selected).toList();
-        int keys = 0;
+        Map<StateKey, Entry> dropped = new TreeMap<>();
         for (OriginLog log : forgotten)
             for (StateKey key : keysAfter(log, 0, Integer.MAX_VALUE)) {
                 Entry before = entryOf(key);
@@ -504,10 +504,10 @@ public final class StateStore {
                                 before.siblings().stream()
                                         .filter(sibling -> sibling.isCoveredBy(kept))
                                         .toList()));
-                keys++;
+                dropped.putIfAbsent(key, before);
             }
         for (OriginLog log : forgotten) logs.drop(log.origin);
-        return keys;
+        return dropped;
     }
 
     // ---- full reconciliation ----

@@ -68,10 +68,10 @@ public final class HealthReasons {
     public static Reason setAside(StateEvent.SetAside event) {
         return of(
                 Kind.STATE_SET_ASIDE,
-                "set aside " + event.keys()
-                        + " keys and replaced them with the cluster's state, because this node was away while "
-                        + event.missedWriters()
-                        + " writers came and went: nothing is to be done, unless it had writes that reached no other member; a data directory keeps them in entries/"
+                "set aside " + event.entries().size()
+                        + " keys and replaced them with the cluster's state, because "
+                        + event.reason()
+                        + ": nothing is to be done, unless it had writes that reached no other member; a data directory keeps them in entries/"
                         + WriteAheadLog.SET_ASIDE);
     }
 
