@@ -177,7 +177,7 @@ public enum Limit {
     RETAINED_OWNER_TABLES(8, 2, Effect.DELAYS),
     /** The locks that one owner grants in an epoch. At three quarters of it, the owner asks for the next epoch. */
     LOCK_TOKENS_PER_EPOCH(1_048_576, 3, Effect.DELAYS),
-    /** The locks, including those of jobs, that a member may hold or wait for when the application asks for another. */
+    /** The application's locks that a member may hold or wait for. */
     LOCKS_PER_MEMBER(32_768, 2, Effect.REJECTS),
     /** The reservations of locks and the records of jobs that a member may know when it reserves a lock. */
     RESERVATIONS(16_384, 2, Effect.REJECTS),

@@ -22,6 +22,7 @@ public final class LockClient {
     private final int maxLocks;
     private final Map<Long, Acquisition> acquisitions = new LinkedHashMap<>();
     private final Map<Long, Runnable> releases = new LinkedHashMap<>(); // what to do once the owner has confirmed
+    private int applicationLocks; // among the acquisitions; the others belong to jobs
     private boolean isClosed;
 
     LockClient(Group group) {
@@ -36,10 +37,11 @@ public final class LockClient {
 
     Acquisition request(String lock, Acquisition.Mode mode, long timeoutNanos, Acquisition.Listener listener) {
         Acquisition acquisition = new Acquisition(lock, mode, listener);
-        // The application's locks leave room for those of jobs.
+        // The application's locks and those of jobs each leave room for the other.
         int limit = lock.startsWith(Keys.LOCK) ? maxLocks : Group.MAX_REQUESTS;
+        int count = lock.startsWith(Keys.LOCK) ? applicationLocks : acquisitions.size();
         if (isClosed) fail(acquisition, Failure.CLOSED);
-        else if (Limit.LOCKS_PER_MEMBER.crossedIf(acquisitions.size() >= limit) || group.hasBacklog(owner(acquisition)))
+        else if (Limit.LOCKS_PER_MEMBER.crossedIf(count >= limit) || group.hasBacklog(owner(acquisition)))
             fail(
                     acquisition,
                     Failure.rejected(
@@ -61,6 +63,7 @@ public final class LockClient {
     private void register(Acquisition acquisition) {
         acquisition.id = group.nextId();
         Acquisition sameId = acquisitions.put(acquisition.id, acquisition);
+        if (acquisition.lock.startsWith(Keys.LOCK)) applicationLocks++;
         Invariant.check(sameId == null, "each request for a lock has its own id");
     }
 
@@ -123,7 +126,13 @@ public final class LockClient {
     private boolean forget(Acquisition acquisition) {
         acquisition.state = State.RELEASED;
         group.timers.cancel(acquisition.onTimeout);
-        return acquisitions.remove(acquisition.id) != null;
+        return remove(acquisition);
+    }
+
+    private boolean remove(Acquisition acquisition) {
+        if (acquisitions.remove(acquisition.id) == null) return false;
+        if (acquisition.lock.startsWith(Keys.LOCK)) applicationLocks--;
+        return true;
     }
 
     void onGranted(GroupMessage.Granted grant) {
@@ -158,7 +167,7 @@ public final class LockClient {
             if (acquisition.state == State.WAITING) {
                 group.send(owner(acquisition), new GroupMessage.Release(acquisition.id, acquisition.lock));
                 CoverageProbe.LOCK_WAIT_RENEWED.hit();
-                acquisitions.remove(acquisition.id);
+                remove(acquisition);
                 register(acquisition);
             } else lose(acquisition);
         }

@@ -2,6 +2,7 @@ package dev.grapevine.coordination.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.GroupView;
@@ -12,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -145,6 +147,25 @@ class GroupMachineTest {
             machine.end();
         }
         assertThat(machine.silentMembers()).containsExactly("b");
+    }
+
+    @Test
+    void theLocksOfJobsLeaveTheApplicationItsShare() {
+        Limits two = new Limits(Map.of(Limit.LOCKS_PER_MEMBER, 2));
+        GroupMachine machine = new GroupMachine("a", 1 << 20, two, 0, new Surroundings(), new Surroundings());
+        machine.begin(VIEW, 0, 0);
+        List<String> rejected = new ArrayList<>();
+        for (String lock : List.of("j/1", "j/2", "l/1", "l/2", "l/3"))
+            machine.locks().request(lock, Acquisition.Mode.WAIT, SECOND, new Acquisition.Listener() {
+                @Override
+                public void onGranted(Acquisition acquisition) {}
+
+                @Override
+                public void onFailure(Failure failure) {
+                    rejected.add(lock);
+                }
+            });
+        assertThat(rejected).containsExactly("l/3");
     }
 
     @Test
