@@ -81,6 +81,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         SEEDS_FAILING(Feature.SEEDS, "grapevine health --all --addr ADDRESS"),
         /** In the last 40 s the node has dropped replicated state that was older than the history of its peers. */
         STATE_SET_ASIDE(Feature.STATE, "grapevine state --addr ADDRESS"),
+        /** In the last 40 s an audit has found that this node's values differ from those of other replicas. */
+        STATE_DIVERGED(Feature.STATE, "grapevine state verify --addr ADDRESS"),
         /** A collection is at its {@linkplain ReplicatedState#setQuota quota}, and rejects writes that would make it larger. */
         COLLECTION_FULL(Feature.STATE, "grapevine state --addr ADDRESS"),
         /** For 20 s a subscriber has kept messages waiting without progress, or waits for delivery have mostly failed. */

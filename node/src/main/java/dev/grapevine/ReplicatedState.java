@@ -70,6 +70,14 @@ public interface ReplicatedState {
      */
     CompletableFuture<Void> setQuota(String collection, long bytes);
 
+    /**
+     * Has all members compare all their values now, while writes go on. They do that in the background anyway, a slice at a
+     * time. A replica that differs from the majority repairs itself.
+     *
+     * @param timeout after which the future completes with what is known, and names the members that have not finished
+     */
+    CompletableFuture<Verification> verify(Duration timeout);
+
     /** Returns the convergence and size of this node's replica. */
     ReplicationStatus status();
 

@@ -37,6 +37,9 @@ public sealed interface ManagementRequest<R extends Record> {
     record Coordination(CoordinationReport.Part part, String group, String name, Paging paging)
             implements ManagementRequest<CoordinationReport> {}
 
+    /** Has all members compare their replicas, for at most this long. */
+    record VerifyState(long timeoutMillis) implements ManagementRequest<VerifyReport> {}
+
     record Keys() implements ManagementRequest<KeysReport> {}
 
     /**

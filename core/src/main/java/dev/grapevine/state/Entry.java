@@ -94,6 +94,13 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return siblings.size() == other.siblings.size() && siblings.equals(other.siblings);
     }
 
+    /** Like {@link #hasSiblingsOf}, but also compares the bytes of the values. */
+    boolean hasValuesOf(Entry other) {
+        if (siblings.size() != other.siblings.size()) return false;
+        for (int i = 0; i < siblings.size(); i++) if (!siblings.get(i).isCopyOf(other.siblings.get(i))) return false;
+        return true;
+    }
+
     /** Returns the total size of the values in bytes. */
     long valueBytes() {
         long bytes = 0;

@@ -269,13 +269,17 @@ final class FullReconciliation {
     }
 
     private void finishSession(InitiatorSession session, VersionVector peerCompleted, Finished finished) {
+        boolean hasMissedTombstones = hasMissedTombstones(finished);
+        for (StateKey key : session.localOnly) session.received.putIfAbsent(key, Entry.ABSENT);
         session.received.forEach((key, remote) -> {
-            if (remote.equals(Entry.ABSENT) ? !isOwnNodeState(key) : isAccepted(key, remote))
-                store.reconcile(key, remote, peerCompleted);
+            if (remote.equals(Entry.ABSENT) ? isOwnNodeState(key) : !isAccepted(key, remote)) return;
+            // If no update that this node lacks can explain a missing value, the peer may have lost it: see Auditor.
+            boolean isUnexplained = key.isShared()
+                    && !hasMissedTombstones
+                    && store.hasSeen(remote.context())
+                    && !store.entryOf(key).isTombstone();
+            if (!isUnexplained) store.reconcile(key, remote, peerCompleted);
         });
-        for (StateKey key : session.localOnly)
-            if (!session.received.containsKey(key) && !isOwnNodeState(key))
-                store.reconcile(key, Entry.ABSENT, peerCompleted);
         if (session.isPartial) {
             endSession(true);
             return;
@@ -299,6 +303,12 @@ final class FullReconciliation {
         store.collectedDeletes.addAll(finished.deletes());
         endSession(hadGap && mayHaveGap());
         rounds.extend(false);
+    }
+
+    /** Returns whether the peer has collected tombstones of shared entries that this node has not completed. */
+    private boolean hasMissedTombstones(Finished finished) {
+        return !store.hasSeen(finished.collected().filter(Origin::shared))
+                || !finished.retired().isCoveredBy(store::isCompleted);
     }
 
     private boolean mayHaveGap() {

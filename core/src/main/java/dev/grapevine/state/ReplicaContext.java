@@ -27,7 +27,9 @@ final class ReplicaContext {
         COMPACT,
         EXPIRE_LWW_TOMBSTONES,
         EXPIRE_VALUES,
-        EXPIRE
+        EXPIRE,
+        AUDIT,
+        NEXT_SLICE
     }
 
     final StateSettings settings;

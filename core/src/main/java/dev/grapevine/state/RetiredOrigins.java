@@ -70,6 +70,13 @@ record RetiredOrigins(Position position, long[] rows) {
         return 0;
     }
 
+    /** Returns whether a replica has completed all origins that are listed. */
+    boolean isCoveredBy(Entry.Seen seen) {
+        for (int at = 0; at < rows.length; at += COLUMNS)
+            if (!seen.covers(Origin.writer(rows[at]), rows[at + 1])) return false;
+        return true;
+    }
+
     /** Adds a retirement, unless it is known. An origin that returned and wrote again retires again. */
     RetiredOrigins with(long originHash, long version, long epochMillis) {
         if (lastVersion(originHash) >= version) return this;

@@ -61,19 +61,12 @@ final class Scuttlebutt {
             rounds.extend(true); // so that a later round makes up for it
             return;
         }
-        outbox.send(to, new Summary(logs.bucketHashes(1), contentDigest(), versions(rounds.recent())));
-    }
-
-    /** Returns a hash of the visible values; 0 while nodes with the same updates may still show different ones. */
-    private int contentDigest() {
-        return rounds.isIdle() && !context.store.visible.hasInherited()
-                ? OriginLogRegistry.fold(context.store.contentHash()) | 1
-                : 0;
+        outbox.send(to, new Summary(logs.bucketHashes(1), versions(rounds.recent())));
     }
 
     /** Sends a peer bucket hashes over all origins. */
     private void compareAll(Address peer) {
-        outbox.send(peer, new Summary(logs.bucketHashes(bucketCount()), 0, List.of()));
+        outbox.send(peer, new Summary(logs.bucketHashes(bucketCount()), List.of()));
     }
 
     private int bucketCount() {
@@ -91,12 +84,7 @@ final class Scuttlebutt {
     void onMessage(Address from, Summary summary) {
         int[] remote = summary.hashes();
         int[] local = logs.bucketHashes(remote.length);
-        if (Arrays.equals(local, remote)) {
-            // Same versions but different values: one of the two accepted a corrupt or forged message.
-            boolean differs = summary.content() != 0 && contentDigest() != 0 && summary.content() != contentDigest();
-            if (differs) reconciliation.start(from);
-            return;
-        }
+        if (Arrays.equals(local, remote)) return;
         if (!summary.recent().isEmpty()) {
             int hashAfterRecent = local[0];
             for (OriginVersion entry : summary.recent()) {

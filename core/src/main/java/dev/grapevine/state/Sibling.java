@@ -96,6 +96,11 @@ public record Sibling(Origin origin, long version, long timestamp, Value value, 
         return version == other.version && origin.equals(other.origin);
     }
 
+    /** Unlike {@link #equals}, this does not take for granted that a dot has only one value. */
+    boolean isCopyOf(Sibling other) {
+        return equals(other) && deadlineMillis == other.deadlineMillis && value.equals(other.value);
+    }
+
     long hash() {
         return Hash.join(origin.hash(), isPurged() ? -version : version);
     }

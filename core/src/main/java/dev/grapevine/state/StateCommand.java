@@ -182,4 +182,7 @@ public sealed interface StateCommand extends Command {
                 throw new IllegalArgumentException("the quota of " + collection + " must be positive: " + bytes);
         }
     }
+
+    /** Has all live members audit all their values now. Completes with an {@link AuditResult}, also after the timeout. */
+    record Verify(long timeoutNanos) implements StateCommand {}
 }

@@ -45,4 +45,12 @@ public sealed interface StateEvent extends Event {
      * @param atNanos on the machine's clock
      */
     record SetAside(Map<StateKey, Entry> entries, String reason, long atNanos) implements StateEvent {}
+
+    /**
+     * This node's values differed from those of replicas that have completed the same updates; see {@link Auditor}.
+     *
+     * @param repaired the keys that now have the values of the others
+     * @param unresolved those on which the replicas could not agree
+     */
+    record Diverged(List<StateKey> repaired, List<StateKey> unresolved) implements StateEvent {}
 }

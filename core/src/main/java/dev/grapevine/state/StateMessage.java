@@ -72,9 +72,8 @@ public sealed interface StateMessage extends Encodable {
      * difference.
      *
      * @param hashes one, or one per bucket of the origins' leading hash bits
-     * @param content a hash of the visible values; 0 while they are changing
      */
-    record Summary(int[] hashes, int content, List<OriginVersion> recent) implements StateMessage {}
+    record Summary(int[] hashes, List<OriginVersion> recent) implements StateMessage {}
 
     /**
      * The versions that the sender has.
@@ -235,6 +234,9 @@ public sealed interface StateMessage extends Encodable {
     /** The sender's wall clock. */
     record TimeReply(long epochMillis) implements StateMessage {}
 
+    /** Compares the contents of replicas. */
+    record Audit(AuditMessage message) implements StateMessage {}
+
     /** Wraps every other message of a node whose history has begun; see {@link HistoryGuard}. */
     record Positioned(RetiredOrigins.Position position, StateMessage message) implements StateMessage {}
 
@@ -247,7 +249,7 @@ public sealed interface StateMessage extends Encodable {
     /** One prototype per message, in wire type order. */
     final class Examples {
         static final List<StateMessage> ALL = List.of(
-                new Summary(new int[1], 0, List.of()),
+                new Summary(new int[1], List.of()),
                 new Offer(List.of(), false),
                 new Digests(0, List.of(), List.of()),
                 new Request(List.of()),
@@ -272,6 +274,7 @@ public sealed interface StateMessage extends Encodable {
                 new Stable(0, List.of()),
                 new TimeRequest(),
                 new TimeReply(0),
+                new Audit(new AuditMessage.Verify(0)),
                 new Positioned(RetiredOrigins.Position.START, new TimeRequest()));
         private static final List<StateMessage> WRAPPED = ALL.subList(0, ALL.size() - 1);
     }
@@ -283,10 +286,10 @@ public sealed interface StateMessage extends Encodable {
 
     private StateMessage visitOneOf(List<StateMessage> types, Fields f) {
         return switch (f.typeTag(this, types)) {
-            case Summary(int[] hashes, int content, List<OriginVersion> recent) -> {
+            case Summary(int[] hashes, List<OriginVersion> recent) -> {
                 int[] visited = f.ints(hashes, f.varint(hashes.length, 1, MAX_HASHES));
                 f.check(Integer.bitCount(visited.length) == 1);
-                yield new Summary(visited, f.i32(content), versions(recent, f));
+                yield new Summary(visited, versions(recent, f));
             }
             case Offer(List<OriginVersion> versions, boolean isStream, boolean isBinding) ->
                 new Offer(versions(versions, f), f.flag(isStream), f.flag(isBinding));
@@ -336,6 +339,7 @@ public sealed interface StateMessage extends Encodable {
                         position.visitFields(f),
                         f.isReading() ? message.visitOneOf(Examples.WRAPPED, f) : message.visitFields(f));
             case Stable(long view, List<OriginVersion> versions) -> new Stable(f.i64(view), versions(versions, f));
+            case Audit(AuditMessage inner) -> new Audit(inner.visitFields(f));
             case Encoded encoded -> throw new IllegalArgumentException("message is already encoded");
         };
     }

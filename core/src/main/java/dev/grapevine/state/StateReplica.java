@@ -81,6 +81,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final Expiry expiry;
     private final MajorityClock majorityClock;
     private final HistoryGuard history;
+    private final Audits audits;
     // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
     private final Map<OriginLog, Long> stuckSinceNanos = new LinkedHashMap<>();
     private @Nullable StateLoader loader; // until the last batch has arrived
@@ -142,6 +143,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         majorityClock = new MajorityClock(context, outbox);
         expiry = new Expiry(context, majorityClock);
         history = new HistoryGuard(context, outbox, reconciliation, waits, newGeneration);
+        audits = new Audits(context, outbox, rounds, limit, this::complete);
         store.listener = this::onReplaced;
     }
 
@@ -270,6 +272,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 convergence.track();
                 complete(id, true);
             }
+            case StateCommand.Verify(long timeoutNanos) -> audits.verify(id, timeoutNanos);
             case StateCommand.Restore restore -> {
                 restore(restore);
                 complete(id, true);
@@ -302,6 +305,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case StateMessage.TimeRequest() -> majorityClock.onRequest(from);
             case StateMessage.TimeReply(long epochMillis) -> majorityClock.onReply(from, epochMillis);
             case StateMessage.Positioned nested -> throw new IllegalArgumentException("message is wrapped twice");
+            case StateMessage.Audit(AuditMessage audit) -> audits.onMessage(from, audit);
             case Encoded encoded -> throw new IllegalArgumentException("message was not decoded");
         }
     }
@@ -353,10 +357,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                     pulls.trim();
                     if (persister != null) persister.onHeartbeat();
                     quotas.forgetOldRejections();
+                    audits.onHeartbeat();
                     if (rounds.isIdle() && digest() != 0) exchange();
                     context.timers.set(Timer.HEARTBEAT, context.nowNanos + context.settings.heartbeatNanos());
                 }
                 case CROSS_ZONES -> zoneFallback.tick(origin -> puller.isPulling(origin) || reconciliation.isRunning());
+                case AUDIT -> audits.onStep();
+                case NEXT_SLICE -> audits.onNextSlice();
                 case TRACK -> convergence.ask();
                 case SWEEP -> stability.continueSweep();
                 case COLLECT -> stability.check();

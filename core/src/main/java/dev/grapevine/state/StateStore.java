@@ -434,6 +434,14 @@ public final class StateStore {
         listener.onReplaced(key, before, after);
     }
 
+    /** Gives a key the values that other replicas agree on. This is no update, so peers do not hear of it. */
+    void repair(StateKey key, Entry agreed) {
+        Entry before = entryOf(key);
+        replace(key, before, new Entry(before.context().join(agreed.context()), agreed.siblings()));
+        // Only the bytes differ, which a replacement does not look at.
+        if (before.hasSiblingsOf(agreed)) visible.changes.add(new StateEvent.Changed(key, before, entryOf(key)));
+    }
+
     /** Fills {@link #ids} and keeps them up to date from now on. Only a full reconciliation needs them, which is rare. */
     void indexIds() {
         if (hasIds) return;

@@ -49,11 +49,6 @@ final class VisibleEntries {
         return isInherited(key) ? Entry.ABSENT : table.get(key);
     }
 
-    /** Returns whether node state of an ended process is still visible. */
-    boolean hasInherited() {
-        return !inherited.isEmpty();
-    }
-
     boolean isInherited(StateKey key) {
         return !inherited.isEmpty() && inherited.contains(key);
     }

@@ -63,7 +63,7 @@ class BandwidthLimitTest {
     @Test
     void digestsAreSentOnceAnInterval() {
         useUpGossipBudget();
-        Summary different = new Summary(new int[] {77}, 0, List.of());
+        Summary different = new Summary(new int[] {77}, List.of());
         node.receive(1, different);
         assertThat(node.sent(Digests.class)).hasSize(1);
         node.receive(2, different);

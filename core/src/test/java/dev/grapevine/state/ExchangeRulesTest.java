@@ -127,14 +127,14 @@ class ExchangeRulesTest {
     @Test
     void allOriginsAreComparedOnlyIfRecentChangesKeepFailingToExplainADifference() {
         for (int round = 1; round <= 3; round++) {
-            node.receive(1, new Summary(new int[] {77}, 0, remote(round)));
+            node.receive(1, new Summary(new int[] {77}, remote(round)));
             assertThat(node.sent(Digests.class)).hasSize(round / 3);
         }
     }
 
     @Test
     void oneExchangeListsFewBuckets() {
-        node.receive(1, new Summary(IntStream.rangeClosed(1, 256).toArray(), 0, List.of()));
+        node.receive(1, new Summary(IntStream.rangeClosed(1, 256).toArray(), List.of()));
         assertThat(node.sent(Digests.class).getFirst().listed()).hasSize(16);
     }
 

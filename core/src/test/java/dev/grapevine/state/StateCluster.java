@@ -41,6 +41,7 @@ final class StateCluster {
     final List<CompletedWait> completedWaits = new ArrayList<>();
     final List<String> rejections = new ArrayList<>();
     final List<StateEvent> published = new ArrayList<>();
+    final List<AuditResult> audits = new ArrayList<>();
     final List<LocalWrite> updates = new ArrayList<>();
     final StateReplica[] nodes;
     final boolean[] up;
@@ -62,7 +63,7 @@ final class StateCluster {
     private final RandomGenerator random;
     private final Map<Long, StateCommand> pendingCommands = new HashMap<>();
     private final Map<Long, Entry> overwrittenByCommand = new HashMap<>();
-    private final Map<String, Long> lastPublishedVersions =
+    final Map<String, Long> lastPublishedVersions =
             new HashMap<>(); // newest published version of each owner's node state
     private final NodeContext[] contexts;
     private final VirtualNetwork.Alarm[] alarms;
@@ -351,6 +352,7 @@ final class StateCluster {
                 if (result instanceof ReplicationProgress progress
                         && command instanceof StateCommand.AwaitReplication awaitCommand)
                     checkCompletedWait(node, awaitCommand, progress);
+                if (result instanceof AuditResult audit) audits.add(audit);
                 if (!(result instanceof LocalWrite update)) return;
                 updates.add(update);
                 Entry replaced = overwrittenByCommand.remove(commandId);

@@ -42,16 +42,24 @@ class StateClusterTest {
     }
 
     @Test
-    void convergedNodesSendOnlyHeartbeats() {
+    void convergedNodesSendOnlyHeartbeatsAndAudits() {
         StateCluster cluster = new StateCluster(10, StateCluster.settings(INTERVAL), 1);
         for (int i = 0; i < 10; i++) cluster.put(i, cluster.nodeStateKey(i, "role"), utf8("db"));
         cluster.runUntilConverged(10 * SECOND);
         cluster.runFor(20 * SECOND);
         long messages = cluster.messages;
         long bytes = cluster.bytes;
+        List<Integer> slices = new ArrayList<>();
+        cluster.onSend = message -> {
+            if (message instanceof StateMessage.Audit)
+                slices.add(StateMessage.Encoded.of(message).bytes().length);
+        };
         cluster.runFor(60 * SECOND);
-        assertThat(cluster.messages - messages).isBetween(50L, 70L); // one heartbeat per ten seconds each
-        assertThat(cluster.bytes - bytes).isLessThanOrEqualTo(32 * (cluster.messages - messages));
+        long heartbeats = cluster.messages - messages - slices.size();
+        long sliceBytes = slices.stream().mapToLong(size -> size).sum();
+        assertThat(heartbeats).isBetween(50L, 70L); // one per ten seconds each
+        assertThat(cluster.bytes - bytes - sliceBytes).isLessThanOrEqualTo(32 * heartbeats);
+        assertThat(slices).hasSizeLessThanOrEqualTo(60).allMatch(size -> size <= 16 * 10); // of ten origins
     }
 
     /** A request and a reply per member. */

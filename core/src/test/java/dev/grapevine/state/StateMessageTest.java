@@ -37,11 +37,13 @@ public class StateMessageTest {
                         Entry.ofSingleWrite(new Sibling(NODE_STATE, 1, 0, Value.DELETED, 1L << 41, false))),
                 new KeyedEntry(nodeStateKey, tombstone),
                 new KeyedEntry(shared, Entry.ABSENT));
+        var ranges = List.of(new AuditMessage.Hashed(new AuditMessage.Range(-5, 2, 300), new int[] {7, -8}));
+        var completed = new CompletedUpdates(VersionVector.of(A, 3), 2);
 
         return List.of(
                 new StateMessage.Summary(
-                        new int[] {-1}, 9, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
-                new StateMessage.Summary(new int[] {1, -2, 3, 4}, 0, List.of()),
+                        new int[] {-1}, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
+                new StateMessage.Summary(new int[] {1, -2, 3, 4}, List.of()),
                 new StateMessage.Offer(List.of(new OriginVersion(5, 6, 0)), true),
                 new StateMessage.Pull(300, 1 << 20, -7, List.of(new OriginVersion(5, 6, 0))),
                 new StateMessage.Delta(List.of(), true, 300, 0),
@@ -73,6 +75,14 @@ public class StateMessageTest {
                 new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared)),
                 new StateMessage.Entries(200, entries, true),
                 new StateMessage.PullEntries(200, 1 << 20),
+                new StateMessage.Audit(new AuditMessage.Slice(0, ranges)),
+                new StateMessage.Audit(new AuditMessage.Mismatch(-3, ranges, completed)),
+                new StateMessage.Audit(new AuditMessage.Poll(4, List.of(nodeStateKey, shared), completed)),
+                new StateMessage.Audit(new AuditMessage.Ballot(4, "n1", entries, completed)),
+                new StateMessage.Audit(new AuditMessage.Outvoted(List.of(shared))),
+                new StateMessage.Audit(new AuditMessage.Verify(5)),
+                new StateMessage.Audit(new AuditMessage.Findings(
+                        5, true, List.of(new AuditResult.Difference(shared, List.of("n1", "n2"), true)))),
                 new StateMessage.Finished(
                         7,
                         300,

@@ -60,7 +60,7 @@ final class NextRelease {
                 "Added.field(\"ping-field\", f, $0)");
         edit(
                 "state/StateMessage",
-                "new Summary(visited, f.i32(content), versions(recent, f))",
+                "new Summary(visited, versions(recent, f))",
                 "Added.field(\"state-field\", f, $0)");
         edit(
                 "coordination/engine/GroupMessage",

@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
             StateGetCommand.class,
             StateWatchCommand.class,
             StateDeleteCommand.class,
-            StateQuotaCommand.class
+            StateQuotaCommand.class,
+            StateVerifyCommand.class
         },
         footer = {"  grapevine state --addr 10.0.0.5:7946", "  grapevine state get config --addr 10.0.0.5:7946"})
 public final class StateCommand extends StateListCommand {

@@ -71,10 +71,18 @@ class ManagementCommandsIT {
     }
 
     @Test
+    void aVerificationFailsWithoutAMember() {
+        application.kill();
+
+        assertThat(cli(1, "state verify --timeout 200ms --json")).containsPattern("\"unverified\" : \\[\\s*\"application\"");
+    }
+
+    @Test
     void stateIsShownAndRepaired() {
         assertThat(cli(0, "state quota config 1MB"))
                 .containsSubsequence("Plan: set the quota", "application, other", "Done");
         assertThat(cli(0, "state")).containsPattern("config +lww-map +2 .*1,000,000");
+        assertThat(cli(0, "state verify")).contains("Verified: 2 of 2 members", "No difference");
         assertThat(cli(0, "state get config")).contains("blue", "two\\nlines", "application");
         assertThat(cli(0, "state delete config mode --dry-run")).contains("nothing was changed");
         assertThat(cli(1, "state delete config --all")).contains("Refused", "--force");

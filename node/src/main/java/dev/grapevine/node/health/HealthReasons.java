@@ -5,8 +5,10 @@ import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.Quotas;
 import dev.grapevine.state.StateEvent;
+import dev.grapevine.state.StateKey;
 import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
@@ -73,6 +75,21 @@ public final class HealthReasons {
                         + event.reason()
                         + ": nothing is to be done, unless it had writes that reached no other member; a data directory keeps them in entries/"
                         + WriteAheadLog.SET_ASIDE);
+    }
+
+    public static Reason diverged(StateEvent.Diverged event) {
+        List<StateKey> keys = new ArrayList<>(event.unresolved());
+        keys.addAll(event.repaired());
+        List<String> described = keys.stream()
+                .map(key -> Namespaces.collectionOf(key) + "/" + key.name())
+                .toList();
+        return new Reason(
+                Kind.STATE_DIVERGED,
+                keys.stream().map(Namespaces::collectionOf).toList(),
+                "the values of " + names(described) + " differed from those of replicas with the same writes; "
+                        + event.repaired().size() + " of " + keys.size() + " keys were repaired: "
+                        + (event.unresolved().isEmpty() ? "" : "write the others again, ")
+                        + "check this host's memory and disk, and report it as a bug");
     }
 
     static Reason noQuorum(int live, List<String> failed) {

@@ -190,6 +190,7 @@ public final class EventLogger {
                         "the member at " + cutOff.member() + " is too slow for its topics; "
                                 + cutOff.publisher().origin() + " no longer waits for it, so it may lose messages");
             case StateEvent.SetAside setAside -> warn(HealthReasons.setAside(setAside));
+            case StateEvent.Diverged diverged -> warn(HealthReasons.diverged(diverged));
             case StateEvent.SiblingsDropped dropped ->
                 write(
                         Level.WARN,

@@ -148,6 +148,7 @@ public final class LocalManagement {
                         service,
                         paging);
             case ManagementRequest.Coordination list -> groups.report(list);
+            case ManagementRequest.VerifyState(long timeoutMillis) -> repairs.verify(timeoutMillis);
             case ManagementRequest.Keys() -> keys.list();
             case ManagementRequest.Diagnostic<?> diagnostic ->
                 throw ManagementException.invalid("only a tool on the network can ask this");

@@ -10,11 +10,13 @@ import dev.grapevine.PNCounter;
 import dev.grapevine.RejectedException;
 import dev.grapevine.ReplicatedState;
 import dev.grapevine.ReplicationStatus;
+import dev.grapevine.Verification;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.node.codec.CheckedCodec;
 import dev.grapevine.node.codec.DecodingFailures;
 import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.node.tasks.Waits;
+import dev.grapevine.state.AuditResult;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import java.time.Duration;
@@ -70,6 +72,26 @@ public record LocalReplicatedState(
     @Override
     public CompletableFuture<Void> setQuota(String collection, long bytes) {
         return replica.driver().perform(new StateCommand.SetQuota(collection, bytes));
+    }
+
+    @Override
+    public CompletableFuture<Verification> verify(Duration timeout) {
+        var command = new StateCommand.Verify(Waits.toNanos(timeout));
+        return replica.afterAcceptedWrites(() -> replica.driver().command(command))
+                .thenApply(result -> verificationOf((AuditResult) result));
+    }
+
+    private static Verification verificationOf(AuditResult result) {
+        return new Verification(
+                result.verified(),
+                result.unverified(),
+                result.differences().stream()
+                        .map(found -> new Verification.Difference(
+                                Namespaces.collectionOf(found.key()),
+                                found.key().name(),
+                                found.members(),
+                                found.isRepairable()))
+                        .toList());
     }
 
     @Override

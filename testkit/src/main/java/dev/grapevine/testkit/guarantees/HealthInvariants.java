@@ -149,6 +149,13 @@ final class HealthInvariants {
     }
 
     private static void healthIsTrue(History history, Checks checks) {
+        // No fault of a history damages a replica, so this is either a false alarm or a bug that the audit has masked.
+        for (Event<Alarms> alarms : history.events(Alarms.class))
+            checks.require(
+                    !alarms.fact().kinds().contains(Kind.STATE_DIVERGED),
+                    alarms.at(),
+                    alarms.instance().toString(),
+                    () -> alarms.instance() + " reports " + alarms.fact().messages());
         for (Event<FinalHealth> report : Values.finalReads(history, FinalHealth.class)) {
             Optional<Reason> untrue = report.fact().reasons().stream()
                     .filter(reason -> !isTrue(history, report, reason))
