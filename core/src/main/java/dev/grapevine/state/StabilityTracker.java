@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateMessage.OriginVersion;
+import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,12 +11,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the tombstones that all live members have seen (stability detection), and tells all to collect them. The first
  * member of the view does this; the others take over after staggered delays.
+ *
+ * <p>A live member may never ack, as when its heap is too small. So each node collects by itself what it has held for {@link
+ * #MAX_WAIT_NANOS}. That is safe: a member that has missed a tombstone needs a {@link FullReconciliation}, as after a failure.
  */
 final class StabilityTracker {
+    // A choice between the memory for tombstones and the full reconciliations of members that lag. With the delay of the
+    // samples it stays within the 40 s of the guarantee tombstones-are-collected.
+    private static final long MAX_WAIT_NANOS = 25_000_000_000L;
+    private static final long SAMPLE_SPACING_NANOS = MAX_WAIT_NANOS / 5;
+
+    /** The versions that this node had completed at some time. */
+    private record Sample(long atNanos, VersionVector completed) {}
+
     private final ReplicaContext context;
     private final Outbox outbox;
     private final Watches watches;
     private final TombstoneCollector collector;
+    private final ArrayDeque<Sample> samples = new ArrayDeque<>(0); // oldest first
     private long garbageSinceNanos;
     private Watches.@Nullable Watch watch;
 
@@ -39,10 +52,14 @@ final class StabilityTracker {
         // A watch on node state that has since been dropped can never complete.
         if (collector.isEmpty() || watch != null && known(watch.target).size() < watch.target.size())
             watches.cancel(watch);
-        if (collector.isEmpty()) return;
+        if (collector.isEmpty()) {
+            samples.clear();
+            return;
+        }
         long collectNanos = context.settings.collectNanos();
         context.timers.set(ReplicaContext.Timer.COLLECT, context.nowNanos + collectNanos);
         prune();
+        collectOverdue();
         int rank = context.view.selfIndex();
         long delayNanos = rank == 0 ? 0 : collectNanos * (2 + Math.min(rank, 16));
         if (context.nowNanos - garbageSinceNanos < delayNanos || watches.isRunning(watch) || collector.isSweeping())
@@ -51,6 +68,15 @@ final class StabilityTracker {
         // The watch must fit a datagram.
         VersionVector target = collector.requiredVersions(context.limits.get(Limit.ORIGINS_PER_COLLECTION));
         if (target.size() > 0) watch = watches.start(target, 0, new BitSet(), this::onAcks);
+    }
+
+    private void collectOverdue() {
+        if (collector.isSweeping()) return;
+        if (samples.isEmpty() || context.nowNanos - samples.getLast().atNanos >= SAMPLE_SPACING_NANOS)
+            samples.add(new Sample(context.nowNanos, context.store.logs.vector(log -> log.complete)));
+        Sample overdue = null;
+        while (context.nowNanos - samples.getFirst().atNanos >= MAX_WAIT_NANOS) overdue = samples.remove();
+        if (overdue != null) onCollected(collector.collect(overdue.completed));
     }
 
     private void onAcks(BitSet acks) {

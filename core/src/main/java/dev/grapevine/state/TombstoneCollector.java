@@ -107,9 +107,9 @@ final class TombstoneCollector {
         return required;
     }
 
-    /** Starts a sweep of the candidates that every live member has seen, and returns its first {@link #step}. */
-    int collect(VersionVector seenByAll) {
-        stable = seenByAll;
+    /** Starts a sweep of the candidates that these versions cover, and returns its first {@link #step}. */
+    int collect(VersionVector versions) {
+        stable = isSweeping() ? stable.join(versions) : versions;
         sweep.clear();
         sweep.addAll(candidates.keySet());
         return step();

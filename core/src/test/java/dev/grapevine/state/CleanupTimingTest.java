@@ -69,7 +69,7 @@ class CleanupTimingTest {
         cluster.put(0, key, new byte[1]);
         cluster.remove(0, key);
         cluster.runFor(SECOND);
-        for (int i = 0; i < 20; i++)
+        for (int i = 0; i < 5; i++)
             cluster.nodes[i].store().collector.collect(VersionVector.of(cluster.nodes[0].sharedOrigin(), 2));
         Set<Long> watches = new HashSet<>();
         cluster.onSend = message -> {

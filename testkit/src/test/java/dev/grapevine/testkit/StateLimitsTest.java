@@ -9,6 +9,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.ORSet;
 import dev.grapevine.RejectedException;
 import dev.grapevine.ReplicatedState;
 import dev.grapevine.Service;
@@ -24,6 +25,8 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StateLimitsTest {
     private static final int SMALL_HEAP = 64 << 20;
@@ -189,6 +192,31 @@ class StateLimitsTest {
         for (int i = 0; i < 160; i++) map.remove("k" + i).join();
         awaitHealthyAndEqual(cluster);
         assertThat(map(small, "m").keys()).hasSize(41);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"first", "last"})
+    @Tag("slow")
+    void aMemberThatIsTooSmallStopsNobodyFromCollectingTombstones(String name) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            cluster.settings(i -> Grapevine.builder(i == 0 ? "healthy" : name).heapBytes(i == 0 ? 1 << 30 : SMALL_HEAP));
+            for (int i = 0; i < 200; i++)
+                map(cluster.node(0), "m").put("k" + i, new byte[LARGE]).join();
+            Grapevine small = cluster.add();
+            ORSet<String> jobs = cluster.node(0).state().set("jobs", Codec.STRING);
+            for (int second = 0; second < 70; second++) {
+                jobs.add("job" + second).join();
+                jobs.remove("job" + second).join();
+                cluster.runFor(ofSeconds(1));
+                assertThat(cluster.node(0).state().status().tombstones()).isLessThan(40);
+            }
+            assertThat(small.health().has(Kind.STATE_OVERFLOW)).isTrue();
+            cluster.eventually(
+                    "no member has a tombstone",
+                    ofSeconds(70),
+                    () -> cluster.up().stream()
+                            .allMatch(node -> node.state().status().tombstones() == 0));
+        }
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

@@ -72,6 +72,7 @@ final class MachineMetrics {
         addBroadcasts(samples);
         addRings(samples);
         samples.add(sample(Metric.STATE_KEYS, machine.state().store().size()));
+        samples.add(sample(Metric.STATE_TOMBSTONES, machine.state().store().tombstones()));
         samples.add(sample(Metric.STATE_LAG, machine.state().convergence().lagNanos() / 1e9));
         machine.sentBytes().forEach((protocol, bytes) -> samples.add(sample(Metric.SENT_BYTES, bytes, protocol)));
         machine.transport()

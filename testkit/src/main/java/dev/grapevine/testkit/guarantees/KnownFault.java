@@ -52,8 +52,6 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
                     Set.of("replacement-loses-nothing"),
                     (history, violation) -> ColdStarts.wasSetAside(history)),
             new KnownFault(
-                    "small-heap-keeps-tombstones", Set.of("tombstones-are-collected"), during(Cause.MISCONFIGURATION)),
-            new KnownFault(
                     "shared-clock-expires-values",
                     Set.of("one-machine-expires-nothing"),
                     (history, violation) -> history.setup().has(Option.SHARED_MACHINES)),
