@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  *     version and no hash, and the node still passes the value on, so a clock that is ahead affects no other node.
  * <li>One node <em>purges</em> it with an ordinary update, which frees it everywhere. That is the writer, if its monotonic
  *     clock agrees. What is left after ten seconds is purged by the live member with the first name, if the clocks of other
- *     members agree ({@link MajorityClock}).
+ *     hosts agree ({@link MajorityClock}).
  * </ol>
  */
 final class Expiry {
@@ -41,7 +41,7 @@ final class Expiry {
 
     /** Hides and purges what is due. */
     void tick() {
-        long offsetMillis = context.clock.wallMillis() - context.nowNanos / 1_000_000;
+        long offsetMillis = context.clockOffsetMillis();
         minOffsetMillis = deadlines.isEmpty() ? Long.MAX_VALUE : Math.min(minOffsetMillis, offsetMillis);
         if (deadlines.isEmpty()) return;
         int remaining = context.limits.get(Limit.EXPIRIES_PER_INPUT); // so that probes are answered in between
@@ -81,11 +81,12 @@ final class Expiry {
                 && context.members.aliveCount() >= context.members.minLive();
         long agreedMillis = standsIn ? majorityClock.read() : 0;
         if (standsIn && agreedMillis == 0) return remaining;
+        boolean hasAgreed = standsIn && !majorityClock.isOnlyHostLeft();
         for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--)
             purge(
                     key,
                     sibling -> isOwnAndDue(sibling)
-                            || sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis);
+                            || hasAgreed && sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis);
         return remaining;
     }
 

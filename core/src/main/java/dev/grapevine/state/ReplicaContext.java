@@ -76,6 +76,11 @@ final class ReplicaContext {
         return Objects.requireNonNull(node);
     }
 
+    /** Returns by how much the wall clock is ahead of the monotonic one. That changes when the wall clock steps. */
+    long clockOffsetMillis() {
+        return clock.wallMillis() - nowNanos / 1_000_000;
+    }
+
     /** Returns the origin with which this node writes that key. */
     Origin originFor(StateKey key) {
         return key.isShared() ? sharedOrigin : nodeStateOrigin;

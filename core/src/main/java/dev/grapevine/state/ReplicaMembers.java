@@ -141,6 +141,11 @@ final class ReplicaMembers {
                 .toList();
     }
 
+    /** Returns the live and the failed members. */
+    List<Member> all() {
+        return byName.asList();
+    }
+
     /** Returns the current records of the live members, in the order of the {@link #liveView}. */
     List<Member> live() {
         return live.asList();

@@ -231,8 +231,8 @@ public sealed interface StateMessage extends Encodable {
     /** Asks for the receiver's wall clock; see {@link MajorityClock}. */
     record TimeRequest() implements StateMessage {}
 
-    /** The sender's wall clock. */
-    record TimeReply(long epochMillis) implements StateMessage {}
+    /** The sender's wall clock, and whether that has stepped forward since its process started. */
+    record TimeReply(long epochMillis, boolean hasStepped) implements StateMessage {}
 
     /** Compares the contents of replicas. */
     record Audit(AuditMessage message) implements StateMessage {}
@@ -273,7 +273,7 @@ public sealed interface StateMessage extends Encodable {
                 new PullEntries(0, 0),
                 new Stable(0, List.of()),
                 new TimeRequest(),
-                new TimeReply(0),
+                new TimeReply(0, false),
                 new Audit(new AuditMessage.Verify(0)),
                 new Positioned(RetiredOrigins.Position.START, new TimeRequest()));
         private static final List<StateMessage> WRAPPED = ALL.subList(0, ALL.size() - 1);
@@ -333,7 +333,8 @@ public sealed interface StateMessage extends Encodable {
                 new PullEntries(f.u8(exchange), f.varint(maxBytes, 0, Integer.MAX_VALUE));
             case Finished finished -> finished.visitBody(f);
             case TimeRequest request -> request;
-            case TimeReply(long epochMillis) -> new TimeReply(f.u48(epochMillis));
+            case TimeReply(long epochMillis, boolean hasStepped) ->
+                new TimeReply(f.u48(epochMillis), f.flag(hasStepped));
             case Positioned(RetiredOrigins.Position position, StateMessage message) ->
                 new Positioned(
                         position.visitFields(f),

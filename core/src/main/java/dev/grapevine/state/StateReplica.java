@@ -303,7 +303,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case Finished finished -> reconciliation.onMessage(from, finished);
 
             case StateMessage.TimeRequest() -> majorityClock.onRequest(from);
-            case StateMessage.TimeReply(long epochMillis) -> majorityClock.onReply(from, epochMillis);
+            case StateMessage.TimeReply reply -> majorityClock.onReply(from, reply);
             case StateMessage.Positioned nested -> throw new IllegalArgumentException("message is wrapped twice");
             case StateMessage.Audit(AuditMessage audit) -> audits.onMessage(from, audit);
             case Encoded encoded -> throw new IllegalArgumentException("message was not decoded");
@@ -417,6 +417,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             started = true;
             context.timers.set(
                     Timer.HEARTBEAT, context.nowNanos + context.random.nextLong(context.settings.heartbeatNanos()) + 1);
+            majorityClock.onStart();
             store.logs.setMembers(context.members);
             store.visible.table.interner = node.interner();
             store.logs.interner = node.interner();

@@ -256,7 +256,7 @@ final class StateCluster {
     }
 
     static Address address(int node) {
-        return Address.loopback(1 + node);
+        return Address.ipv4(0x0A00_0000 + node, 1 + node);
     }
 
     // ---- commands ----

@@ -94,7 +94,7 @@ public class StateMessageTest {
                         RetiredOrigins.NONE.with(-3, 4, 1L << 40),
                         new long[] {-5, 6},
                         new long[0]),
-                new StateMessage.TimeReply(1L << 40),
+                new StateMessage.TimeReply(1L << 40, true),
                 new StateMessage.Positioned(
                         new RetiredOrigins.Position(700, 500, 300, 1L << 40), new StateMessage.TimeRequest()),
                 new StateMessage.Stable(4, List.of(new OriginVersion(1, 2, 0))));

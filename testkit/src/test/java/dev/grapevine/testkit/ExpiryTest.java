@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -294,6 +295,29 @@ class ExpiryTest {
         setClock(ahead, 0);
         cluster.runFor(ofSeconds(30));
         assertThat(map(ahead == 0 ? 1 : 0).get("k")).hasValue("v");
+    }
+
+    /** The first two members run on one machine, and the value's writer has left. */
+    @ParameterizedTest
+    @CsvSource({"true, false, true", "true, true, false", "false, false, false"})
+    void membersOnOneMachineAreOneClock(boolean hasHostTag, boolean isThirdCutOff, boolean restartsAfterStep) {
+        cluster.settings(node -> Grapevine.builder("n" + node)
+                .tags(hasHostTag ? Map.of("host", node < 2 ? "shared" : "own" + node) : Map.of()));
+        Grapevine writer = cluster.add();
+        cluster.awaitJoined();
+        map(3).put("k", "v", ofMinutes(30));
+        writer.close();
+        cluster.runFor(ofSeconds(5));
+        List<Fault> faults = isThirdCutOff ? List.of(cluster.partition(2)) : List.of();
+        for (int node = 0; node < 2; node++) {
+            if (restartsAfterStep) cluster.crash(node);
+            setClock(node, HOUR_MILLIS);
+            if (restartsAfterStep) cluster.start(node);
+        }
+        cluster.runFor(ofSeconds(40));
+        faults.forEach(Fault::heal);
+        cluster.runFor(ofSeconds(40));
+        assertThat(sizes()).containsExactly(0, 0, 1);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

@@ -52,10 +52,6 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
                     Set.of("replacement-loses-nothing"),
                     (history, violation) -> ColdStarts.wasSetAside(history)),
             new KnownFault(
-                    "shared-clock-expires-values",
-                    Set.of("one-machine-expires-nothing"),
-                    (history, violation) -> history.setup().has(Option.SHARED_MACHINES)),
-            new KnownFault(
                     "expired-values-fill-quota",
                     Set.of("expiry-frees-quota", "expiry-leaves-nothing"),
                     (history, violation) -> mayBeInMinority(history, violation)
