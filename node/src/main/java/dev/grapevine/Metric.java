@@ -54,6 +54,7 @@ public enum Metric {
     STATE_KEYS(Type.GAUGE, "Keys of replicated state that this node holds"),
     STATE_TOMBSTONES(Type.GAUGE, "Tombstones of removed keys that this node has not collected yet"),
     STATE_USED_BYTES(Type.GAUGE, "Memory that collections and node state take"),
+    STATE_EXPIRED_BYTES(Type.GAUGE, "Memory that expired values take until they are removed for all members"),
     STATE_LIMIT_BYTES(Type.GAUGE, "Memory that collections and node state may take"),
     STATE_COLLECTION_BYTES(
             Type.GAUGE,

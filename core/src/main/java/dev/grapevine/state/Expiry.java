@@ -5,6 +5,7 @@ import dev.grapevine.core.Limit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends values that have a time to live, in two steps.
@@ -25,12 +26,20 @@ final class Expiry {
     // A choice: far more than the writer's purge takes to spread. Waiting costs only memory.
     private static final long TAKEOVER_NANOS = 10_000_000_000L;
 
+    /** The wall clock was ahead by about {@code offsetMillis} for all writes of {@code origin} after {@code version}. */
+    private record Step(Origin origin, long version, long offsetMillis) {
+        boolean precedes(Sibling write) {
+            return write.origin().equals(origin) && write.version() > version;
+        }
+    }
+
     private final ReplicaContext context;
     private final StateStore store;
     private final Deadlines deadlines;
     private final MajorityClock majorityClock;
     // The least that the wall clock has been ahead of the monotonic one while there were deadlines.
     private long minOffsetMillis = Long.MAX_VALUE;
+    private @Nullable Step lastStep;
 
     Expiry(ReplicaContext context, MajorityClock majorityClock) {
         this.majorityClock = majorityClock;
@@ -43,11 +52,12 @@ final class Expiry {
     void tick() {
         long offsetMillis = context.clockOffsetMillis();
         minOffsetMillis = deadlines.isEmpty() ? Long.MAX_VALUE : Math.min(minOffsetMillis, offsetMillis);
+        trackSteps(offsetMillis);
         if (deadlines.isEmpty()) return;
         int remaining = context.limits.get(Limit.EXPIRIES_PER_INPUT); // so that probes are answered in between
         for (StateKey key; remaining > 0 && (key = deadlines.firstDue()) != null; remaining--) {
             hide(key);
-            purge(key, this::isOwnAndDue);
+            purge(key, isOwnAndDue(key));
         }
         if (deadlines.hasWaited(TAKEOVER_NANOS)) remaining = purgeOverdue(remaining);
         long sleepNanos = Limit.EXPIRIES_PER_INPUT.crossedIf(remaining == 0)
@@ -68,10 +78,23 @@ final class Expiry {
         store.listener.onReplaced(key, merged, merged);
     }
 
-    /** Returns whether this process wrote a value, and its time to live has passed without any step of the wall clock. */
-    private boolean isOwnAndDue(Sibling sibling) {
-        return context.isLocalOrigin(sibling.origin().hash())
-                && sibling.deadlineMillis() <= context.nowNanos / 1_000_000 + minOffsetMillis + JITTER_MILLIS;
+    private void trackSteps(long offsetMillis) {
+        Origin origin = context.sharedOrigin;
+        if (lastStep == null
+                || !lastStep.origin.equals(origin)
+                || Math.abs(offsetMillis - lastStep.offsetMillis) > JITTER_MILLIS)
+            lastStep = new Step(origin, context.versionOf(origin.hash()), offsetMillis);
+    }
+
+    /** Tests whether this process wrote a value, and its time to live has passed without any step of the wall clock. */
+    private Predicate<Sibling> isOwnAndDue(StateKey key) {
+        // A later change of a counter keeps the deadline of the first, which may be from before the step.
+        Step step = Namespaces.isCounter(key.namespace()) ? null : lastStep;
+        return sibling -> {
+            long offsetMillis = step != null && step.precedes(sibling) ? step.offsetMillis : minOffsetMillis;
+            return context.isLocalOrigin(sibling.origin().hash())
+                    && sibling.deadlineMillis() <= context.nowNanos / 1_000_000 + offsetMillis + JITTER_MILLIS;
+        };
     }
 
     /** Looks at up to {@code remaining} keys that their writers have not purged, and returns what is left of that number. */
@@ -82,11 +105,10 @@ final class Expiry {
         long agreedMillis = standsIn ? majorityClock.read() : 0;
         if (standsIn && agreedMillis == 0) return remaining;
         boolean hasAgreed = standsIn && !majorityClock.isOnlyHostLeft();
+        Predicate<Sibling> isAgreed =
+                sibling -> hasAgreed && sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis;
         for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--)
-            purge(
-                    key,
-                    sibling -> isOwnAndDue(sibling)
-                            || hasAgreed && sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis);
+            purge(key, isOwnAndDue(key).or(isAgreed));
         return remaining;
     }
 

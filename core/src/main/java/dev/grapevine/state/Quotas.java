@@ -51,6 +51,11 @@ public final class Quotas {
         return usage.totalBytes(false);
     }
 
+    /** Returns the size of the application's values that have expired and are not purged yet. */
+    public long expiredBytes() {
+        return usage.expiredBytes(false);
+    }
+
     /** Returns the size of the collections with this name. */
     public long usedBytes(String collection) {
         return Namespaces.ofAllTypes(collection).stream()
@@ -88,14 +93,10 @@ public final class Quotas {
         return Math.max(0, usage.collectionBytes(key) + room(key, Long.MAX_VALUE));
     }
 
-    private long freeBytes(boolean isControl) {
-        return limit.lowest().bytes(isControl) - usage.totalBytes(isControl);
-    }
-
     /** Returns by how many bytes a key's collection may grow, up to {@code wanted}; may be negative. */
     long room(StateKey key, long wanted) {
         boolean isControl = Namespaces.isControl(key);
-        long free = freeBytes(isControl);
+        long free = limit.freeBytes(isControl);
         Long quota = configured.get(key.namespace());
         if (quota != null) return Math.min(wanted, Math.min(free, quota - usage.collectionBytes(key)));
         // Most writes need no lookup, since there would be room even if all that is used counted against them.
@@ -138,12 +139,15 @@ public final class Quotas {
         boolean isControl = Namespaces.isControl(key);
         long used = usage.collectionBytes(key);
         Long quota = configured.get(key.namespace());
-        if (quota != null && quota - used <= freeBytes(isControl))
+        if (quota != null && quota - used <= limit.freeBytes(isControl))
             return "it takes " + used + " bytes, its quota is " + quota;
         String share = used == 0 && usage.collectionsLike(key) > 0
                 ? "there are " + usage.collectionsLike(key) + " other " + Namespaces.typeOf(key) + "s"
                 : "it takes " + used + " bytes";
         SizeLimit.Limit lowest = limit.lowest();
+        long expired = usage.expiredBytes(isControl);
+        if (expired > lowest.bytes(isControl))
+            share += ", " + expired + " bytes of expired values wait for the clocks of most hosts to confirm that";
         return share + ", and all " + (isControl ? "control data " : "collections ") + "together take "
                 + usage.totalBytes(isControl) + " of the " + lowest.bytes(isControl) + " bytes that the heap of "
                 + lowest.member() + " allows";

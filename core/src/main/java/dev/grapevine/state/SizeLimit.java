@@ -92,11 +92,24 @@ final class SizeLimit {
     }
 
     private boolean matters(boolean isControl) {
-        return usage.totalBytes(isControl) >= own.bytes(isControl) / ANNOUNCED_SHARE;
+        return heldBytes(isControl) >= own.bytes(isControl) / ANNOUNCED_SHARE;
     }
 
     private boolean isOver(boolean isControl) {
-        return usage.totalBytes(isControl) > OVERFLOW_FACTOR * own.bytes(isControl);
+        return heldBytes(isControl) > OVERFLOW_FACTOR * own.bytes(isControl);
+    }
+
+    private long heldBytes(boolean isControl) {
+        return usage.totalBytes(isControl) + usage.expiredBytes(isControl);
+    }
+
+    /**
+     * Returns by how much writers may let the state grow; may be negative. Expired values that wait to be purged, as in a
+     * minority, take the space between the limit and an overflow first.
+     */
+    long freeBytes(boolean isControl) {
+        long bytes = lowest.bytes(isControl);
+        return Math.min(bytes - usage.totalBytes(isControl), OVERFLOW_FACTOR * bytes - heldBytes(isControl));
     }
 
     /** Returns whether all of a peer's updates may be merged. */
@@ -114,7 +127,7 @@ final class SizeLimit {
         if (StateUsage.bytes(key, local.merge(remote, context.store::isCompleted)) <= StateUsage.bytes(key, local))
             return true;
         if (!hasOverflowed)
-            context.publish(new StateEvent.CapacityExceeded(usage.totalBytes(isControl), own.bytes(isControl)));
+            context.publish(new StateEvent.CapacityExceeded(heldBytes(isControl), own.bytes(isControl)));
         hasOverflowed = true;
         return false;
     }

@@ -6,7 +6,7 @@ import java.util.TreeSet;
 
 /**
  * Estimates the memory that the entries take, by collection and in total. Control data is counted apart. Deletes count for
- * nothing, so that they make room at once. The machine's thread updates it, and any thread may read it.
+ * nothing, so that they make room at once. Values that have expired but are not purged yet count only in a sum of their own. The machine's thread updates it, and any thread may read it.
  */
 final class StateUsage {
     /** What a collection takes besides its entries. */
@@ -21,6 +21,8 @@ final class StateUsage {
     private volatile Set<StateKey> large = new TreeSet<>(); // copied on write
     private volatile long dataBytes;
     private volatile long controlBytes;
+    private volatile long expiredDataBytes;
+    private volatile long expiredControlBytes;
 
     StateUsage(EntryTable table) {
         this.table = table;
@@ -35,9 +37,14 @@ final class StateUsage {
     }
 
     static long bytes(StateKey key, Entry entry) {
+        return bytes(key, entry, true);
+    }
+
+    private static long bytes(StateKey key, Entry entry, boolean countsExpired) {
         long bytes = 0;
         for (int i = 0; i < entry.siblings().size(); i++) {
             Sibling sibling = entry.siblings().get(i);
+            if (sibling.isExpired() && !countsExpired) continue;
             // A counter's run gets a second sibling with its second change, which no quota should reject.
             bytes += i > 0 && Namespaces.isCounter(key.namespace())
                     ? sibling.value().size()
@@ -52,7 +59,9 @@ final class StateUsage {
     }
 
     void onReplaced(long rowId, StateKey key, Entry before, Entry after) {
-        long growth = bytes(key, after) - bytes(key, before);
+        long growth = bytes(key, after, false) - bytes(key, before, false);
+        if (before.hasDeadline() || after.hasDeadline())
+            addExpired(Namespaces.isControl(key), bytes(key, after) - bytes(key, before) - growth);
         if (growth == 0) return;
         boolean isControl = Namespaces.isControl(key);
         long now = table.addBytes(rowId, isControl, growth);
@@ -67,6 +76,12 @@ final class StateUsage {
         long total = totalBytes(isControl) + growth + (long) created * COLLECTION_BYTES;
         if (isControl) controlBytes = total;
         else dataBytes = total;
+    }
+
+    private void addExpired(boolean isControl, long growth) {
+        long total = expiredBytes(isControl) + growth;
+        if (isControl) expiredControlBytes = total;
+        else expiredDataBytes = total;
     }
 
     private void toggleLarge(StateKey collection) {
@@ -87,6 +102,10 @@ final class StateUsage {
 
     long totalBytes(boolean isControl) {
         return isControl ? controlBytes : dataBytes;
+    }
+
+    long expiredBytes(boolean isControl) {
+        return isControl ? expiredControlBytes : expiredDataBytes;
     }
 
     long collectionBytes(StateKey key) {

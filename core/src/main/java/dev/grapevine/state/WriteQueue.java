@@ -165,7 +165,7 @@ final class WriteQueue {
         long replacedBytes = 0;
         long ownBytes = 0;
         for (Sibling sibling : context.store.entryOf(key).siblings()) {
-            if (seen != null && !sibling.isCoveredBy(seen)) continue;
+            if (sibling.isExpired() || seen != null && !sibling.isCoveredBy(seen)) continue;
             replacedBytes += StateUsage.bytes(key, sibling);
             if (sibling.origin().equals(origin)) ownBytes += StateUsage.bytes(key, sibling);
         }

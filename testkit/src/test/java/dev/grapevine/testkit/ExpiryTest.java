@@ -17,6 +17,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -258,6 +259,44 @@ class ExpiryTest {
             if (writer == 0) cluster.crash(0);
             cluster.runFor(TTL.plusSeconds(writer == 0 ? 12 : 1));
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void aMinorityHasRoomBesideTheExpiredValuesThatItMustKeep() {
+        cluster.settings(node -> Grapevine.builder("n" + node).heapBytes(64 << 20));
+        cluster.awaitJoined();
+        String value = "x".repeat(3 << 20);
+        for (int i = 0; i < 4; i++)
+            cluster.await(cluster.await(map(1).put("theirs" + i, value, TTL)).replicatedToAll());
+        cluster.partition(0);
+        cluster.runFor(TTL);
+        assertThat(cluster.node(0).state().status().usedBytes()).isLessThan(1_000);
+        setClock(0, HOUR_MILLIS); // a suspend, after which its own values must still make room
+        cluster.runFor(ofSeconds(2));
+        for (int round = 0; round < 3; round++) {
+            for (int i = 0; i < 4; i++) cluster.await(map(0).put(round + "/" + i, value, TTL));
+            cluster.runFor(TTL.plusSeconds(1));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void expiredValuesThatCannotBeRemovedStopWritesBeforeAnOverflow() {
+        cluster.settings(node -> Grapevine.builder("n" + node).heapBytes(64 << 20));
+        cluster.awaitJoined();
+        cluster.partition(0);
+        cluster.runFor(ofSeconds(20));
+        String value = "x".repeat(3 << 20);
+        int accepted = 0;
+        for (int step = 1; step <= 12; step++) {
+            CompletableFuture<?> write = map(0).put("k" + step, value, ofMinutes(30));
+            cluster.runFor(ofSeconds(2));
+            if (!write.isCompletedExceptionally()) accepted++;
+            setClock(0, step * HOUR_MILLIS);
+            cluster.runFor(ofSeconds(2));
+        }
+        assertThat(accepted).as("values of 3 MiB within twice 16 MiB").isEqualTo(10);
     }
 
     @Test

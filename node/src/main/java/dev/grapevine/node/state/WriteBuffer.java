@@ -182,6 +182,7 @@ public final class WriteBuffer {
         }
         Quotas quotas = machine.quotas();
         samples.add(sample(Metric.STATE_USED_BYTES, quotas.usedBytes()));
+        samples.add(sample(Metric.STATE_EXPIRED_BYTES, quotas.expiredBytes()));
         samples.add(sample(Metric.STATE_LIMIT_BYTES, quotas.limitBytes()));
         for (StateKey key : quotas.largeOrConfigured()) {
             double bytes = (double) quotas.collectionBytes(key);

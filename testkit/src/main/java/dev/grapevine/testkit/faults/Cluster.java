@@ -338,7 +338,7 @@ final class Cluster implements AutoCloseable {
 
     void freeze(Instance victim, boolean stopsClock, double seconds) {
         if (!victim.isRunning() || victim.isFrozen()) return;
-        Disturbance pause = begin(Cause.PAUSE, victim, stopsClock ? Run.SUSPENDED : "is paused", seconds);
+        Disturbance pause = begin(Cause.PAUSE, victim, stopsClock ? "is suspended" : "is paused", seconds);
         victim.record(new Lifecycle.Frozen());
         if (stopsClock) simulation().suspend(host(victim));
         else simulation().pause(host(victim));

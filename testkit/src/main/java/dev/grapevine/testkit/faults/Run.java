@@ -29,9 +29,6 @@ public final class Run {
     /** How long the members may take to agree after the last fault. */
     public static final double RECOVERY = 600;
 
-    /** How the description of a pause ends in which the monotonic clock stands still too. */
-    public static final String SUSPENDED = "is suspended";
-
     /** Shortened, since the usual day would outlast a quiet night. */
     static final Duration MESSAGE_HISTORY = Duration.ofMinutes(20);
 

@@ -1,8 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
-import dev.grapevine.NodeHealth;
 import dev.grapevine.core.Limit;
-import dev.grapevine.testkit.faults.Run;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.History;
@@ -50,13 +48,7 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
             new KnownFault(
                     "longer-history-wins",
                     Set.of("replacement-loses-nothing"),
-                    (history, violation) -> ColdStarts.wasSetAside(history)),
-            new KnownFault(
-                    "expired-values-fill-quota",
-                    Set.of("expiry-frees-quota", "expiry-leaves-nothing"),
-                    (history, violation) -> mayBeInMinority(history, violation)
-                            || history.disturbances(0, violation.at(), Cause.PAUSE).stream()
-                                    .anyMatch(pause -> pause.toString().endsWith(Run.SUSPENDED))));
+                    (history, violation) -> ColdStarts.wasSetAside(history)));
 
     /** Returns the known fault that explains a violation of an invariant; empty if it is a new one. */
     public static Optional<KnownFault> find(String invariant, History history, Checks.Violation violation) {
@@ -75,13 +67,6 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
 
     private static BiPredicate<History, Checks.Violation> earlier(Cause cause) {
         return (history, violation) -> history.had(0, violation.at(), cause);
-    }
-
-    /** A member that is left alone cannot tell that from a minority. */
-    private static boolean mayBeInMinority(History history, Checks.Violation violation) {
-        return !history.isHealthy(violation.at(), violation.at())
-                || HealthInvariants.isReported(
-                        history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), violation.at());
     }
 
     /** A process that is down is apart from the others too, if its disk returns. */
