@@ -586,14 +586,20 @@ public interface Grapevine extends AutoCloseable {
         Builder stateBytesPerSecond(long bytes);
 
         /**
+         * Discards replicated state that this node must not merge with the cluster's, as suits a cache. By default the node
+         * keeps it and reports {@code STATE_SET_ASIDE}, until an operator imports or discards it.
+         */
+        Builder discardSetAside();
+
+        /**
          * Rejects the requests of tools such as {@code grapevine members} and {@code doctor}. By default the node responds
          * to any client that has the encryption key, or to any client at all in an unencrypted cluster.
          */
         Builder disableInspection();
 
         /**
-         * Lets the CLI change the cluster through this node, as {@code grapevine force-leave}, {@code state delete},
-         * {@code state quota} and {@code keyring} do. The caller needs the encryption key or an admitted certificate; in
+         * Lets the CLI change the cluster through this node, as {@code grapevine force-leave}, {@code state import},
+         * {@code state delete} and {@code keyring} do. The caller needs the encryption key or an admitted certificate; in
          * an unencrypted cluster it must be on this host. Each write is logged with its caller.
          */
         Builder allowManagementWrites();

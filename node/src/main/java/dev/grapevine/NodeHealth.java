@@ -79,8 +79,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         ARBITER_FAILING(Feature.ARBITER, "grapevine rings --addr ADDRESS"),
         /** The last poll of a {@link SeedProvider}, at most 40 s ago, has failed or found nobody. */
         SEEDS_FAILING(Feature.SEEDS, "grapevine health --all --addr ADDRESS"),
-        /** In the last 40 s the node has dropped replicated state that was older than the history of its peers. */
-        STATE_SET_ASIDE(Feature.STATE, "grapevine state --addr ADDRESS"),
+        /** The node holds state that it has {@linkplain StateBackup#setAside set aside}, or has discarded some in the last 40 s. */
+        STATE_SET_ASIDE(Feature.STATE, "grapevine state set-aside --addr ADDRESS"),
         /** In the last 40 s an audit has found that this node's values differ from those of other replicas. */
         STATE_DIVERGED(Feature.STATE, "grapevine state verify --addr ADDRESS"),
         /** A collection is at its {@linkplain ReplicatedState#setQuota quota}, and rejects writes that would make it larger. */

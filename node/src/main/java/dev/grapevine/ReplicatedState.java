@@ -81,6 +81,9 @@ public interface ReplicatedState {
     /** Returns the convergence and size of this node's replica. */
     ReplicationStatus status();
 
+    /** Returns the calls that export and import this state, and what this node has set aside. */
+    StateBackup backup();
+
     /** Like {@link #flush(Duration)}, with a timeout of 30 s. */
     default CompletableFuture<Void> flush() {
         return flush(Duration.ofSeconds(30));

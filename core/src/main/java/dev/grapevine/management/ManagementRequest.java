@@ -42,6 +42,21 @@ public sealed interface ManagementRequest<R extends Record> {
 
     record Keys() implements ManagementRequest<KeysReport> {}
 
+    /** @param from the {@code next} of the previous page; empty for the first */
+    record Export(List<String> collections, boolean ofSetAside, String from) implements ManagementRequest<ExportReport> {}
+
+    record ListSetAside() implements ManagementRequest<SetAsideReport> {}
+
+    /**
+     * A part of the input of a later {@link Write}, with the same permissions. The member holds it for at least a minute.
+     *
+     * @param id chosen at random by the tool
+     */
+    record Upload(long id, long offset, String base64) implements ManagementRequest<UploadReport> {
+        /** How much fits a request. */
+        public static final int MAX_BYTES = 180 << 10;
+    }
+
     /**
      * A request about the network. The event loop answers it at once, so it works while all other threads are stuck, and its response
      * fits a datagram, so that UDP alone or TCP alone is enough. A tool repeats it until it has its answers.
@@ -91,6 +106,21 @@ public sealed interface ManagementRequest<R extends Record> {
     record Delete(Selection selection, Mode mode) implements Write {}
 
     record SetQuota(String collection, long bytes, Mode mode) implements Write {}
+
+    record Import(long upload, boolean overwrites, Mode mode) implements Write {}
+
+    /**
+     * @param type as in {@link Selection}
+     * @param key one for a map, and none otherwise
+     * @param upload the value
+     * @param timeToLiveMillis 0 for no expiry
+     */
+    record Put(String collection, String type, List<String> key, long upload, long timeToLiveMillis, Mode mode)
+            implements Write {}
+
+    record ImportSetAside(List<String> collections, boolean overwrites, Mode mode) implements Write {}
+
+    record DiscardSetAside(List<String> collections, Mode mode) implements Write {}
 
     record InstallKey(Key key, Mode mode) implements Write {}
 

@@ -99,17 +99,30 @@ public final class CounterState {
 
     /** Returns the counter's value in this store; 0 if there is none. Any thread may call this. */
     public static long value(StateStore store, String counter) {
+        long value = 0;
+        for (long part : valuesByDeadline(store, counter).values()) value += part;
+        return value;
+    }
+
+    /** Returns the parts of {@link #value} by when they expire; 0 stands for never. */
+    public static Map<Long, Long> valuesByDeadline(StateStore store, String counter) {
         String namespace = Namespaces.counter(counter);
         Map<StateKey, Entry> entries = entries(store, namespace);
         // Runs may have been folded and deleted after their base was visited, so all are read again.
         entries.putAll(entries(store, namespace));
-        long value = 0;
+        return valuesByDeadline(entries);
+    }
+
+    /** Like {@link #valuesByDeadline(StateStore, String)}, for these entries of one counter. */
+    public static Map<Long, Long> valuesByDeadline(Map<StateKey, Entry> entries) {
+        Map<Long, Long> values = new TreeMap<>();
         for (CounterState view : of(entries)) {
             if (!view.isLive()) continue;
-            value += view.ledger.value();
+            long value = view.ledger.value();
             for (CounterRun run : view.open) value += run.totals().value();
+            values.put(view.deadlineMillis, value);
         }
-        return value;
+        return values;
     }
 
     /** Returns whether the runs are neither deleted nor expired. */

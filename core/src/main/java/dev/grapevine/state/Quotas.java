@@ -96,17 +96,21 @@ public final class Quotas {
     /** Returns by how many bytes a key's collection may grow, up to {@code wanted}; may be negative. */
     long room(StateKey key, long wanted) {
         boolean isControl = Namespaces.isControl(key);
-        long free = limit.freeBytes(isControl);
-        Long quota = configured.get(key.namespace());
-        if (quota != null) return Math.min(wanted, Math.min(free, quota - usage.collectionBytes(key)));
         // Most writes need no lookup, since there would be room even if all that is used counted against them.
-        if (room(COUNT_FACTOR, free, usage.totalBytes(isControl)) >= wanted) return wanted;
-        long used = usage.collectionBytes(key);
-        return Math.min(wanted, used == 0 ? roomForNewCollection(key, free) : room(SIZE_FACTOR, free, used));
+        if (!configured.containsKey(key.namespace())
+                && room(COUNT_FACTOR, limit.freeBytes(isControl), usage.totalBytes(isControl)) >= wanted) return wanted;
+        return Math.min(wanted, roomAfter(key, 0, 0, 0));
     }
 
-    private long roomForNewCollection(StateKey key, long free) {
-        return room(COUNT_FACTOR, free, (long) usage.collectionsLike(key) * StateUsage.COLLECTION_BYTES);
+    /** Returns the room of a key's collection once it and all others have grown, and more of its type exist. */
+    long roomAfter(StateKey key, long growth, long totalGrowth, int newCollections) {
+        long free = limit.freeBytes(Namespaces.isControl(key)) - totalGrowth;
+        long used = usage.collectionBytes(key) + growth;
+        Long quota = configured.get(key.namespace());
+        if (quota != null) return Math.min(free, quota - used);
+        if (used != 0) return room(SIZE_FACTOR, free, used);
+        long collections = (long) usage.collectionsLike(key) + newCollections;
+        return room(COUNT_FACTOR, free, collections * StateUsage.COLLECTION_BYTES);
     }
 
     /** Solves {@code used + room = factor * (free - room)}. */

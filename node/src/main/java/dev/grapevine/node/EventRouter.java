@@ -28,7 +28,7 @@ final class EventRouter implements MachineObserver {
     private final NodeMachine machine;
     private final ListenerRegistry listeners;
     private final MachineHealth health;
-    private final @Nullable Consumer<? super Event> store;
+    private final Consumer<? super Event> store;
     private final @Nullable EventLogger logger;
     private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
     private @Nullable Consumer<? super Event> internalHandler; // guarded by this
@@ -44,7 +44,7 @@ final class EventRouter implements MachineObserver {
             NodeMachine machine,
             ListenerRegistry listeners,
             MachineHealth health,
-            @Nullable Consumer<? super Event> store,
+            Consumer<? super Event> store,
             @Nullable EventLogger logger) {
         this.machine = machine;
         this.listeners = listeners;
@@ -101,7 +101,7 @@ final class EventRouter implements MachineObserver {
         if (event instanceof MemberChanged change
                 && (change.kind() == Kind.JOINED || change.kind() == Kind.RETURNED || change.kind() == Kind.FAILED))
             onJoinOrFailure.run();
-        if (store != null) store.accept(event);
+        store.accept(event);
         health.onEvent(event);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =

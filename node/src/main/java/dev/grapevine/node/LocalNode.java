@@ -29,6 +29,8 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.node.aggregate.LocalAggregate;
+import dev.grapevine.node.backup.LocalStateBackup;
+import dev.grapevine.node.backup.SetAsideState;
 import dev.grapevine.node.codec.CheckedCodec;
 import dev.grapevine.node.codec.DecodingFailures;
 import dev.grapevine.node.health.FailingOperations;
@@ -130,6 +132,7 @@ final class LocalNode implements Grapevine {
             EventRouter router,
             ListenerRegistry listeners,
             @Nullable NodeStore store,
+            SetAsideState setAside,
             @Nullable Recorder recorder,
             @Nullable MemberTls tls) {
         this.name = config.name;
@@ -162,7 +165,8 @@ final class LocalNode implements Grapevine {
                 log);
         replica = new Replica(
                 name, driver, machine.state(), listeners, new WriteBuffer(driver, machine.state(), meters, operations));
-        state = new LocalReplicatedState(replica, store, decodingFailures);
+        LocalStateBackup backup = new LocalStateBackup(replica, setAside, this::initialSync);
+        state = new LocalReplicatedState(replica, store, backup, decodingFailures);
         rings = new RingRegistry(
                 name,
                 driver,
@@ -203,7 +207,7 @@ final class LocalNode implements Grapevine {
                 this::isClosed,
                 readiness::isReady,
                 log);
-        List.of(operations, rings, listeners, discovery, decodingFailures.recent)
+        List.of(operations, rings, listeners, discovery, decodingFailures.recent, setAside)
                 .forEach(health::add);
         if (tls != null) health.add(tls);
         if (store != null) health.add(store);
@@ -215,6 +219,7 @@ final class LocalNode implements Grapevine {
                 this::metrics,
                 this::services,
                 state,
+                backup,
                 machine,
                 rings,
                 published,

@@ -216,6 +216,11 @@ public final class NodeBuilder implements Builder, Setting.Target {
     }
 
     @Override
+    public Builder discardSetAside() {
+        return set(SettingTable.DISCARD_SET_ASIDE, true);
+    }
+
+    @Override
     public Builder disableInspection() {
         return set(SettingTable.DISABLE_INSPECTION, true);
     }

@@ -5,12 +5,14 @@ import dev.grapevine.TlsOptions;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
+import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.LruInterner;
 import dev.grapevine.internal.Version;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.node.backup.SetAsideState;
 import dev.grapevine.node.health.HealthReasons;
 import dev.grapevine.node.health.MachineHealth;
 import dev.grapevine.node.keys.KeyringFile;
@@ -165,20 +167,29 @@ final class NodeLauncher {
                     settings.protocols().bufferBytes(),
                     settings.protocols().limits());
             MachineHealth health = new MachineHealth(machine, () -> lookup == null ? null : lookup.unresolvedName());
-            EventRouter router =
-                    new EventRouter(machine, listeners, health, store == null ? null : store::onEvent, logger);
+            SetAsideState setAside = new SetAsideState(
+                    config.name,
+                    store,
+                    machine.state().settings().maxBytes(),
+                    config.get(SettingTable.DISCARD_SET_ASIDE),
+                    binding::epochMillis);
+            Consumer<Event> keeper = event -> {
+                setAside.onEvent(event);
+                if (store != null) store.onEvent(event);
+            };
+            EventRouter router = new EventRouter(machine, listeners, health, keeper, logger);
             if (config.recording().isPresent())
                 recorder = Recorder.open(config.recording().get(), NodeMachine.KIND, config.name, randomSeed, settings);
             Machine hosted = recorder == null ? machine : recorder.wrap(machine);
             if (store != null && binding.isSimulated() && storage == null) store.makeDeterministic();
-            if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store);
+            if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store, keeper);
             if (logger != null) logger.started(binding.address(), settings);
             String unresolved = lookup == null ? null : lookup.unresolvedName();
             if (logger != null && unresolved != null) logger.info(HealthReasons.unresolved(unresolved));
             driver = binding.run(hosted, driverSettings().reportAdvice(reportAdvice(recorder)), router);
             if (tls != null) tls.watch(driver);
             if (!config.get(SettingTable.DISABLE_INSPECTION)) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
-            LocalNode node = new LocalNode(config, binding, machine, driver, router, listeners, store, recorder, tls);
+            LocalNode node = new LocalNode(config, binding, machine, driver, router, listeners, store, setAside, recorder, tls);
             if (lookup != null) lookup.watch(driver.closed(), driver::isSuspended, driver::post);
             else if (advertise == null && binding.addresses().size() > 1)
                 driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));
@@ -197,13 +208,13 @@ final class NodeLauncher {
     }
 
     /** Replays the persisted state as the machine's first inputs, before peers or the application can reach it. */
-    private void restore(StateReplica state, Machine machine, long epochMillis, NodeStore store) {
+    private void restore(StateReplica state, Machine machine, long epochMillis, NodeStore store, Consumer<Event> keeper) {
         Effects effects = new Effects();
         machine.handle(new Input.WallClock(epochMillis), 0, effects);
         store.restore(state, command -> {
             machine.handle(new Input.CommandReceived(0, command), 0, effects);
             for (Effect effect : effects.list())
-                if (effect instanceof Effect.Publish(StateEvent.Persist persist)) store.onEvent(persist);
+                if (effect instanceof Effect.Publish(StateEvent event)) keeper.accept(event);
             effects.clear();
         });
     }

@@ -191,12 +191,16 @@ public final class SettingTable {
             A limit on the average bandwidth of state replication, to protect a shared or metered link. Small writes have \
             priority, with up to half of it. By default only the network and the receivers set the pace."""));
 
+    public static final Setting<Boolean> DISCARD_SET_ASIDE = row(flag("discard-set-aside", """
+            Discards replicated state that this node must not merge with the cluster's, as suits a cache. By default the node \
+            keeps it and reports `STATE_SET_ASIDE`, until an operator imports or discards it."""));
+
     public static final Setting<Boolean> DISABLE_INSPECTION = row(flag("disable-inspection", """
             Rejects the requests of tools such as `grapevine members` and `doctor`. By default the node responds to any \
             client that has the encryption key, or to any client at all in an unencrypted cluster."""));
 
     public static final Setting<Boolean> ALLOW_MANAGEMENT_WRITES = row(flag("allow-management-writes", """
-            Lets the CLI change the cluster through this node, as `grapevine force-leave`, `state delete`, `state quota` \
+            Lets the CLI change the cluster through this node, as `grapevine force-leave`, `state import`, `state delete` \
             and `keyring` do. The caller needs the encryption key or an admitted certificate; in an unencrypted cluster it \
             must be on this host. Each write is logged with its caller."""));
 

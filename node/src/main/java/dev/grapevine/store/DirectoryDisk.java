@@ -167,14 +167,6 @@ final class DirectoryDisk implements Disk {
     }
 
     @Override
-    public void copy(String name, String as) throws IOException {
-        Path copy = Files.copy(files.resolve(name), files.resolve(as), StandardCopyOption.REPLACE_EXISTING);
-        try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
-            channel.force(true);
-        }
-    }
-
-    @Override
     public void delete(String name) throws IOException {
         Files.deleteIfExists(files.resolve(name));
     }

@@ -57,9 +57,6 @@ public interface Disk extends AutoCloseable {
     /** Preserves a file's current contents under another name. */
     void preserve(String name, String as) throws IOException;
 
-    /** Copies a file that is still being appended to, and fsyncs the copy. Replaces a file with that name. */
-    void copy(String name, String as) throws IOException;
-
     /** Deletes a file if it exists. */
     void delete(String name) throws IOException;
 

@@ -137,15 +137,6 @@ final class MapLog implements AutoCloseable {
         if (compaction != null) compaction.since.putAll(changes);
     }
 
-    /** Copies the log as it is now. A full disk must not keep the log from shrinking, so a failure is only logged. */
-    void copyTo(String name) {
-        try {
-            disk.copy(LOG, name);
-        } catch (IOException e) {
-            LOGGER.error("{}: failed to keep the log as {}", disk, name, e);
-        }
-    }
-
     /** Fsyncs the log. */
     void fsync() throws IOException {
         LogFile to = log;

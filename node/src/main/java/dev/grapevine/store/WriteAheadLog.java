@@ -34,9 +34,6 @@ import org.slf4j.helpers.NOPLogger;
  * sectors. Thread-safe; the directory is locked exclusively.
  */
 public final class WriteAheadLog implements AutoCloseable {
-    /** The file that {@link #setAside} writes. */
-    public static final String SET_ASIDE = "log.outdated";
-
     /** How long a write may take before the disk counts as failing. */
     public static final Duration STALL = Duration.ofSeconds(20);
 
@@ -79,16 +76,13 @@ public final class WriteAheadLog implements AutoCloseable {
         @Nullable
         Iterator<StorageRecord> snapshot;
 
-        @Nullable
-        Map<StoreKey, byte @Nullable []> beforeSetAside;
-
         boolean isLast;
         boolean isFsyncDue;
         boolean hasFailed;
         long writtenNanos;
 
         boolean isEmpty() {
-            return changes.isEmpty() && flushes.isEmpty() && snapshot == null && beforeSetAside == null;
+            return changes.isEmpty() && flushes.isEmpty() && snapshot == null;
         }
     }
 
@@ -262,12 +256,6 @@ public final class WriteAheadLog implements AutoCloseable {
             for (StorageRecord record : changes) pending.changes.put(new StoreKey(record.key()), record.value());
             writer.wake();
         }
-    }
-
-    /** Keeps the log with all changes so far, and no later one, as {@value #SET_ASIDE}. Does not block. */
-    public synchronized void setAside() {
-        if (pending.beforeSetAside == null) pending.beforeSetAside = new LinkedHashMap<>(pending.changes);
-        writer.wake();
     }
 
     /** Returns whether the owner should call {@link #offerSnapshot}, because a compaction is due. */
@@ -494,11 +482,6 @@ public final class WriteAheadLog implements AutoCloseable {
                 nextCheckNanos = nowNanos() + CHECK_NANOS;
                 isUnchecked = false;
             } else if (!next.changes.isEmpty()) isUnchecked = true;
-            if (next.beforeSetAside != null) {
-                log.append(next.beforeSetAside);
-                log.copyTo(SET_ASIDE);
-                next.beforeSetAside = null;
-            }
             if (next.snapshot != null) log.startCompaction(next.snapshot);
             log.append(next.changes);
             if (nextFsyncNanos == Long.MAX_VALUE && !next.changes.isEmpty())
@@ -535,7 +518,6 @@ public final class WriteAheadLog implements AutoCloseable {
         next.hasFailed = true;
         log.abortCompaction();
         IOException cause = error instanceof IOException io ? io : new IOException(error);
-        if (next.beforeSetAside != null) log.copyTo(SET_ASIDE);
         if (log.isUsable()) retry(next.changes);
         needsSnapshot = log.shouldCompact();
         report(cause);
@@ -555,7 +537,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** After an fsync, adds the flushes requested meanwhile, unless they wait for newer changes. */
     private synchronized void addSatisfied(List<CompletableFuture<Void>> pendingFlushes) {
-        if (!pending.changes.isEmpty() || pending.beforeSetAside != null) return;
+        if (!pending.changes.isEmpty()) return;
         pendingFlushes.addAll(pending.flushes);
         pending.flushes.clear();
     }

@@ -113,11 +113,6 @@ final class FaultyDisk implements Disk {
     }
 
     @Override
-    public void copy(String name, String as) throws IOException {
-        preserve(name, as);
-    }
-
-    @Override
     public void preserve(String name, String as) throws IOException {
         operation();
         put(as, files.get(name).bytes);

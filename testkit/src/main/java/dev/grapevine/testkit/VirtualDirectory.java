@@ -130,14 +130,6 @@ final class VirtualDirectory implements Disk {
     }
 
     @Override
-    public void copy(String name, String as) throws IOException {
-        File original = file(name);
-        Output copy = create(as);
-        copy.write(ByteBuffer.wrap(original.bytes, 0, original.size));
-        copy.fsync();
-    }
-
-    @Override
     public void delete(String name) {
         files.remove(name);
     }

@@ -11,11 +11,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.ORSet;
+import dev.grapevine.StateBackup;
 import dev.grapevine.WriteResult;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -133,7 +131,7 @@ class ReturningMemberTest {
 
     @Test
     @Tag("slow")
-    void stateThatIsOlderThanTheHistoryIsSetAside() throws IOException {
+    void stateThatIsOlderThanTheHistoryIsSetAside() {
         stop(3, 4, 5);
         Fault partition = cluster.partition(2);
         WriteResult unreplicated = cluster.await(map(2).put("kept", "unreplicated"));
@@ -146,6 +144,7 @@ class ReturningMemberTest {
         cluster.await(cluster.node(3).initialSync());
         assertThat(hasMallory(3)).isFalse();
         assertThat(hasSetAside(3)).isTrue();
+        cluster.node(3).state().backup().discardSetAside();
 
         // A member returns that has run all along.
         partition.heal();
@@ -165,15 +164,12 @@ class ReturningMemberTest {
         assertAllHave(3, "kept", "version", "early", "meanwhile");
         assertThat(hasSetAside(3)).isFalse();
         cluster.runFor(ofMinutes(1));
+        cluster.node(4).state().backup().discardSetAside();
         assertThat(reportsSetAside(cluster.node(4))).isFalse();
 
         // What was set aside can be read.
         stop(0, 3, 4, 5);
-        Files.move(
-                directory.resolve("n2/entries/log.outdated"),
-                directory.resolve("n2/entries/log"),
-                StandardCopyOption.REPLACE_EXISTING);
-        cluster.start(2);
+        cluster.await(cluster.start(2).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
         assertThat(map(2).get("kept")).hasValue("unreplicated");
     }
 }

@@ -19,10 +19,9 @@ abstract class ManagementCommand extends ReportingCommand {
 
     final <R extends Record> R ask(ManagementRequest<R> request) {
         // Otherwise "state --addr HOST delete" would silently go to the default address.
-        CommandSpec parent = spec.parent();
-        if (parent != null
-                && !parent.commandLine().getParseResult().matchedOptions().isEmpty())
-            throw output.usageError("put the options after '" + spec.name() + "'");
+        for (CommandSpec parent = spec.parent(); parent != null; parent = parent.parent())
+            if (!parent.commandLine().getParseResult().matchedOptions().isEmpty())
+                throw output.usageError("put the options after '" + spec.name() + "'");
         return target.ask(request, output);
     }
 

@@ -10,6 +10,10 @@ import picocli.CommandLine.Command;
             StateCommand.ListCollections.class,
             StateGetCommand.class,
             StateWatchCommand.class,
+            StatePutCommand.class,
+            StateExportCommand.class,
+            StateImportCommand.class,
+            SetAsideCommand.class,
             StateDeleteCommand.class,
             StateQuotaCommand.class,
             StateVerifyCommand.class

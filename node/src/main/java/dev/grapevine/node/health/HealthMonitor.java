@@ -124,6 +124,11 @@ public final class HealthMonitor {
                 machine.hasSynced() && isReady.test(found.keySet()));
     }
 
+    /** Returns whether the node has finished its initial sync. */
+    public boolean hasSynced() {
+        return machine.hasSynced();
+    }
+
     private static List<Reason> reasonsOf(NodeHealth.Check check) {
         try {
             return check.reasons();

@@ -9,7 +9,6 @@ import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.Quotas;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateKey;
-import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
 import java.time.Instant;
@@ -70,11 +69,8 @@ public final class HealthReasons {
     public static Reason setAside(StateEvent.SetAside event) {
         return of(
                 Kind.STATE_SET_ASIDE,
-                "set aside " + event.entries().size()
-                        + " keys and replaced them with the cluster's state, because "
-                        + event.reason()
-                        + ": nothing is to be done, unless it had writes that reached no other member; a data directory keeps them in entries/"
-                        + WriteAheadLog.SET_ASIDE);
+                "set aside " + event.entries().size() + " entries, because " + event.reason()
+                        + ": 'grapevine state set-aside' lists the values that are kept");
     }
 
     public static Reason diverged(StateEvent.Diverged event) {

@@ -112,7 +112,6 @@ public final class MachineHealth {
             }
             case PeerRefused refused when refused.isDialed() -> onRefused(refused.address(), refused.message());
             case RuntimeEvent.TlsFailed failed when failed.isDialed() -> onRefused(failed.peer(), failed.message());
-            case StateEvent.SetAside dropped -> losses.add(HealthReasons.setAside(dropped));
             case StateEvent.Diverged diverged -> losses.add(HealthReasons.diverged(diverged));
             case TopicEvent.Lost lost
             when machine.nowNanos() > REPLAY_NANOS ->

@@ -13,6 +13,7 @@ import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.ManagementRequest.Selection;
 import dev.grapevine.management.Paging;
 import dev.grapevine.management.WriteReport;
+import dev.grapevine.node.backup.LocalStateBackup;
 import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.keys.KeyringFile;
 import dev.grapevine.node.members.MemberList;
@@ -51,6 +52,7 @@ public final class LocalManagement {
     private final MemberRemoval removal;
     private final StateReports state;
     private final StateRepairs repairs;
+    private final StateImports imports;
     private final TopicReports topics;
     private final CoordinationReports groups;
     private final KeyRotation ownKeys;
@@ -62,6 +64,7 @@ public final class LocalManagement {
             Supplier<Map<String, Long>> metrics,
             Supplier<? extends ServiceRegistry> services,
             LocalReplicatedState replicated,
+            LocalStateBackup backup,
             NodeMachine machine,
             RingRegistry openRings,
             PublishBuffer published,
@@ -88,6 +91,9 @@ public final class LocalManagement {
         removal = new MemberRemoval(memberList, rings, peers);
         state = new StateReports(memberList, health, replica);
         repairs = new StateRepairs(memberList, health, replicated, replica, state, peers);
+        // Escapes can double the size of a value.
+        Uploads uploads = new Uploads(replica.driver(), 2 * replica.machine().settings().maxBytes());
+        imports = new StateImports(memberList, health, backup, state, uploads);
         topics = new TopicReports(memberList, replica.listeners(), published, peers);
         groups = new CoordinationReports(memberList, extensions, peers);
         ownKeys = new KeyRotation(memberList, keyring, machine.settings(), keyringFile);
@@ -119,7 +125,7 @@ public final class LocalManagement {
                     return (R) serve(request, caller);
                 } catch (RuntimeException e) {
                     ManagementException rejection = rejectionFor(e);
-                    if (request instanceof ManagementRequest.Write)
+                    if (request instanceof ManagementRequest.Write || request instanceof ManagementRequest.Upload)
                         audit(
                                 caller.description,
                                 "was refused " + request.getClass().getSimpleName() + ": " + rejection.getMessage());
@@ -150,18 +156,28 @@ public final class LocalManagement {
             case ManagementRequest.Coordination list -> groups.report(list);
             case ManagementRequest.VerifyState(long timeoutMillis) -> repairs.verify(timeoutMillis);
             case ManagementRequest.Keys() -> keys.list();
+            case ManagementRequest.Export export -> imports.export(export);
+            case ManagementRequest.ListSetAside() -> imports.listSetAside();
+            case ManagementRequest.Upload upload -> {
+                authorize(caller);
+                yield imports.uploads().add(upload);
+            }
             case ManagementRequest.Diagnostic<?> diagnostic ->
                 throw ManagementException.invalid("only a tool on the network can ask this");
             case ManagementRequest.Write write -> write(write, caller);
         };
     }
 
-    private WriteReport write(ManagementRequest.Write write, Caller caller) {
+    private void authorize(Caller caller) {
         checkWritable();
         if (!caller.isTrusted)
             throw ManagementException.refused(memberList.self()
                     + " accepts plaintext, so it takes writes only from its own host: run the command there, with --addr "
                     + (address.isWildcard() ? Address.loopback(address.port()) : address));
+    }
+
+    private WriteReport write(ManagementRequest.Write write, Caller caller) {
+        authorize(caller);
         WritePlan plan = plan(write);
         boolean isSafe = plan.risks().isEmpty();
         boolean applies = write.mode() == Mode.FORCE || write.mode() == Mode.IF_SAFE && isSafe;
@@ -183,6 +199,10 @@ public final class LocalManagement {
             case ManagementRequest.ForceLeave leave -> removal.plan(leave.members());
             case ManagementRequest.Delete delete -> repairs.planDelete(delete.selection());
             case ManagementRequest.SetQuota quota -> repairs.planQuota(quota.collection(), quota.bytes());
+            case ManagementRequest.Import input -> imports.planImport(input);
+            case ManagementRequest.Put put -> imports.planPut(put);
+            case ManagementRequest.ImportSetAside input -> imports.planImportSetAside(input);
+            case ManagementRequest.DiscardSetAside discard -> imports.planDiscardSetAside(discard.collections());
             case ManagementRequest.ControlJob control -> groups.plan(control);
             case ManagementRequest.InstallKey install -> keys.planInstall(install.key());
             case ManagementRequest.UseKey use -> keys.planUse(use.fingerprint());

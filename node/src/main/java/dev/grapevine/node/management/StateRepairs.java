@@ -8,6 +8,7 @@ import dev.grapevine.management.ManagementRequest.Selection;
 import dev.grapevine.management.VerifyReport;
 import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.members.MemberList;
+import dev.grapevine.node.state.CollectionType;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.Quotas;

@@ -11,6 +11,7 @@ import dev.grapevine.management.StateReport.CollectionInfo;
 import dev.grapevine.membership.Member;
 import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.members.MemberList;
+import dev.grapevine.node.state.CollectionType;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.state.Entry;
 import dev.grapevine.state.Namespaces;

@@ -8,10 +8,7 @@ import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.wire.Wire;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -28,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A view of one namespace of the {@link Replica}, whose keys are the elements. */
 final class LocalORSet<E> implements ORSet<E> {
-    // An element is stored as a key without a value: text as it is, anything else in Base64 after this prefix.
-    private static final String BINARY = "\1";
     private static final byte[] NO_VALUE = new byte[0];
 
     private final Replica replica;
@@ -89,7 +84,7 @@ final class LocalORSet<E> implements ORSet<E> {
     }
 
     private String keyForStorage(E element) {
-        return isOwnKey(element) ? (String) element : keyOf(codec.encodeForStorage(null, element));
+        return isOwnKey(element) ? (String) element : SetElements.keyOf(codec.encodeForStorage(null, element));
     }
 
     @Override
@@ -130,39 +125,19 @@ final class LocalORSet<E> implements ORSet<E> {
 
     /** Returns whether encoding the element and making a key of the bytes would only yield the element again. */
     private boolean isOwnKey(E element) {
-        return codec.isString() && element instanceof String text && isPlain(text) && Wire.isValidUnicode(text);
-    }
-
-    private static boolean isPlain(String text) {
-        return !text.isEmpty() && !text.startsWith(BINARY);
+        return codec.isString() && element instanceof String text && SetElements.isPlain(text) && Wire.isValidUnicode(text);
     }
 
     private String keyOfElement(E element) {
-        return isOwnKey(element) ? (String) element : keyOf(codec.encode(null, element));
-    }
-
-    private static String keyOf(byte[] bytes) {
-        String text = new String(bytes, StandardCharsets.UTF_8);
-        return isPlain(text) && Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)
-                ? text
-                : BINARY + Base64.getEncoder().withoutPadding().encodeToString(bytes);
+        return isOwnKey(element) ? (String) element : SetElements.keyOf(codec.encode(null, element));
     }
 
     @SuppressWarnings("unchecked") // E is String
     private Optional<E> elementOf(String key) {
-        if (codec.isString() && isPlain(key)) return Optional.of((E) key);
+        if (codec.isString() && SetElements.isPlain(key)) return Optional.of((E) key);
         return CheckedCodec.skippingFailure(() -> codec.decode(
-                bytesOf(key),
+                SetElements.bytesOf(key),
                 key,
                 () -> codec.failures().writerOf(replica.store().get(StateKey.shared(namespace, key)))));
-    }
-
-    private static byte[] bytesOf(String key) {
-        try {
-            if (key.startsWith(BINARY)) return Base64.getDecoder().decode(key.substring(1));
-        } catch (IllegalArgumentException e) {
-            // A peer can send any key, so this is text after all.
-        }
-        return key.getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -10,6 +10,7 @@ import dev.grapevine.PNCounter;
 import dev.grapevine.RejectedException;
 import dev.grapevine.ReplicatedState;
 import dev.grapevine.ReplicationStatus;
+import dev.grapevine.StateBackup;
 import dev.grapevine.Verification;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.node.codec.CheckedCodec;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens the views of the {@link Replica}. */
 public record LocalReplicatedState(
-        Replica replica, @Nullable NodeStore store, DecodingFailures failures) implements ReplicatedState {
+        Replica replica, @Nullable NodeStore store, StateBackup backup, DecodingFailures failures)
+        implements ReplicatedState {
     @Override
     public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
         return nodeState(

@@ -55,7 +55,11 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     private static final StoreKey ADDRESSES = new StoreKey(new byte[] {'a'});
     private static final StoreKey FENCING_TOKEN = new StoreKey(new byte[] {'k'});
     private static final StoreKey SUSPENSION = new StoreKey(new byte[] {'z'});
+    private static final byte SET_ASIDE = 'x'; // and the record's id
     private static final int RESTORE_BATCH_BYTES = 1 << 20;
+
+    /** @param records of what was set aside, by id; null for one that is deleted */
+    public record SetAsideChanged(Map<Long, byte @Nullable []> records) implements Event {}
 
     /** @param mark is in the log until somebody opens it */
     private record Suspended(byte[] mark, List<Event> events) {}
@@ -86,7 +90,9 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
         this.fsyncInterval = fsyncInterval;
         log = WriteAheadLog.open(directory, fsyncInterval, recovered, simulated);
         if (recovered.remove(SUSPENSION) != null) mark(null);
-        for (StoreKey key : List.of(GENERATION, ADDRESSES, FENCING_TOKEN)) {
+        List<StoreKey> keys = new ArrayList<>(List.of(GENERATION, ADDRESSES, FENCING_TOKEN));
+        recovered.keySet().stream().filter(NodeStore::isSetAside).forEach(keys::add);
+        for (StoreKey key : keys) {
             byte[] value = recovered.remove(key);
             if (value != null) metadata.put(key, value);
         }
@@ -174,8 +180,31 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
                             .putLong(Math.max(token, fencingToken()))
                             .array());
         } else if (event instanceof StateEvent.Persist(List<StorageRecord> items)) append(items);
-        else if (event instanceof StateEvent.SetAside) log.setAside();
+        else if (event instanceof SetAsideChanged changed) persist(changed);
         offerSnapshot();
+    }
+
+    private void persist(SetAsideChanged changed) {
+        List<StorageRecord> records = new ArrayList<>();
+        changed.records().forEach((id, value) -> {
+            byte[] key = ByteBuffer.allocate(1 + Long.BYTES).put(SET_ASIDE).putLong(id).array();
+            metadata.compute(new StoreKey(key), (same, old) -> value);
+            records.add(new StorageRecord(key, value));
+        });
+        log.append(records);
+    }
+
+    private static boolean isSetAside(StoreKey key) {
+        return key.bytes().length == 1 + Long.BYTES && key.bytes()[0] == SET_ASIDE;
+    }
+
+    /** Returns the records of what earlier processes have set aside, by id. Called before the machine runs. */
+    public Map<Long, byte[]> setAsideRecords() {
+        Map<Long, byte[]> records = new TreeMap<>();
+        metadata.forEach((key, value) -> {
+            if (isSetAside(key)) records.put(ByteBuffer.wrap(key.bytes()).getLong(1), value);
+        });
+        return records;
     }
 
     private void append(List<StorageRecord> records) {

@@ -1,12 +1,13 @@
-package dev.grapevine.node.management;
+package dev.grapevine.node.state;
 
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Optional;
 
 /** The types of collections, as operators name them. */
-enum CollectionType {
+public enum CollectionType {
     LWW_MAP,
     MULTI_VALUE_MAP,
     SET,
@@ -15,7 +16,7 @@ enum CollectionType {
     NODE_STATE;
 
     /** Returns the key with an empty name in the collection of this type. */
-    StateKey collection(String name) {
+    public StateKey collection(String name) {
         return switch (this) {
             case LWW_MAP -> StateKey.shared(Namespaces.lwwMap(name), "");
             case MULTI_VALUE_MAP -> StateKey.shared(Namespaces.multiValueMap(name), "");
@@ -26,7 +27,7 @@ enum CollectionType {
     }
 
     /** Returns the type of a {@link #collection}; empty if it is one of a later release. */
-    static Optional<CollectionType> of(StateKey collection) {
+    public static Optional<CollectionType> of(StateKey collection) {
         if (!collection.isShared()) return Optional.of(NODE_STATE);
         String name = Namespaces.collectionOf(collection);
         return Arrays.stream(values())
@@ -36,6 +37,6 @@ enum CollectionType {
 
     @Override
     public String toString() {
-        return MemberReports.label(this);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }
