@@ -1,4 +1,4 @@
-/** Seed providers for DNS SRV records, the Kubernetes API and JDBC, and arbiters for the last two. */
+/** Seed providers for DNS SRV records, the Kubernetes API and JDBC, arbiters for the last two, and a backing store for JDBC. */
 module dev.grapevine.seeds {
     requires static com.zaxxer.hikari;
     requires static org.jspecify;

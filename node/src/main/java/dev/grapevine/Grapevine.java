@@ -468,6 +468,16 @@ public interface Grapevine extends AutoCloseable {
          */
         Builder arbiter(Arbiter arbiter);
 
+        /**
+         * Keeps these {@linkplain LwwMap LWW maps} in a store, so that they survive a stop of all members without data
+         * directories. Give it to every member that uses them. Writes reach the store in the background, and {@link
+         * ReplicatedState#flush} waits for that. The initial sync includes the maps: from the store, or from a peer while the
+         * store is down.
+         *
+         * @throws IllegalArgumentException if there is no map, or no collection can have one of the names
+         */
+        Builder backingStore(BackingStore store, String... maps);
+
         /** Traces RPC requests, topic messages and jobs; by default nothing is traced. */
         Builder tracing(Tracing tracing);
 

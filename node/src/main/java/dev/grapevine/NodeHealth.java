@@ -69,6 +69,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         REPLICATION_FAILING(Feature.STATE, "grapevine health --all --addr ADDRESS"),
         /** Writes to the data directory fail, or one has taken 20 s. */
         DISK_FAILING(Feature.DISK, "df -h DIRECTORY"),
+        /** The last call of the {@link BackingStore} has failed, or one has taken 20 s. */
+        BACKING_STORE_FAILING(Feature.STATE, "grapevine health --all --addr ADDRESS"),
         /** A ring gives this node no keys, because it is starting or has lost its quorum; or requests find no owner. */
         RING_UNAVAILABLE(Feature.RINGS, "grapevine rings --addr ADDRESS"),
         /** For 20 s a listener of a ring has not returned, or a request handler has held on to a revoked key. */

@@ -90,10 +90,12 @@ public interface ReplicatedState {
     }
 
     /**
-     * Fsyncs all writes whose futures have completed to the {@link Grapevine.Builder#dataDirectory data directory}.
+     * Fsyncs all writes whose futures have completed to the {@link Grapevine.Builder#dataDirectory data directory}, and saves
+     * them to the {@linkplain Grapevine.Builder#backingStore backing store} if their map has one.
      *
-     * @param timeout after which the future fails with a {@link ClusterTimeoutException} that names this node
-     * @return fails with {@link RejectedException} on a disk error, or if the node has no data directory
+     * @param timeout after which the future fails with a {@link ClusterTimeoutException} that names this node, or says why
+     *     the backing store fails
+     * @return fails with {@link RejectedException} on a disk error, or if the node has neither a data directory nor a backing store
      */
     CompletableFuture<Void> flush(Duration timeout);
 }

@@ -96,6 +96,37 @@ public sealed interface StateCommand extends Command {
         }
     }
 
+    /**
+     * Repeats a write to an LWW map that was kept outside the cluster, with its timestamp and regardless of quotas. It changes
+     * nothing, and completes with version 0, if the key has had a write that is at least as late.
+     *
+     * @param value null for a delete
+     * @param deadlineMillis as in {@link Sibling}
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Load(StateKey key, byte @Nullable [] value, long timestamp, long deadlineMillis) implements Update {
+        // Not compact, for the reason given in Write.
+        public Load(StateKey key, byte @Nullable [] value, long timestamp, long deadlineMillis) {
+            this.key = key;
+            this.value = value;
+            this.timestamp = timestamp;
+            this.deadlineMillis = value == null ? 0 : deadlineMillis;
+        }
+
+        @Override
+        public void check() {
+            new Write(key, value, null, true).check();
+            if (!Namespaces.isLww(key) || timestamp <= 0 || deadlineMillis < 0 || deadlineMillis > Sibling.MAX_DEADLINE_MILLIS)
+                throw new IllegalArgumentException(
+                        key + " cannot have the timestamp " + timestamp + " and the deadline " + deadlineMillis);
+        }
+
+        @Override
+        public long queuedBytes() {
+            return MIN_QUEUED_BYTES + (value == null ? 0 : value.length);
+        }
+    }
+
     /** Deletes all changes of a counter that this node has. */
     record DeleteCounter(String counter) implements Update {
         @Override

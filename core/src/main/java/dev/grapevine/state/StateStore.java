@@ -211,6 +211,13 @@ public final class StateStore {
         return visibleVersion(origin) >= version;
     }
 
+    /** Returns the timestamp of the last write or delete of a key in an LWW map, if that is at least this one; otherwise 0. */
+    public long lastWriteSince(StateKey key, long timestamp) {
+        Entry entry = entryOf(key);
+        if (entry.isTombstone()) return collectedDeletes.since(key, timestamp);
+        return entry.latest().timestamp() >= timestamp ? entry.latest().timestamp() : 0;
+    }
+
     // ---- local writes ----
 
     /** Writes a value and returns its version. A null {@code context} overwrites all values. */

@@ -41,7 +41,7 @@ public final class Value implements Recordable {
         return f.isReading() ? of(visited) : this;
     }
 
-    boolean isDelete() {
+    public boolean isDelete() {
         return isDelete;
     }
 

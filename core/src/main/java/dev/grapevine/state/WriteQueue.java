@@ -131,6 +131,7 @@ final class WriteQueue {
             return switch (update) {
                 case Write write -> apply(write, isAccepted, ageMillis);
                 case Increment increment -> onCounterWritten(counters.add(increment, isAccepted, ageMillis));
+                case StateCommand.Load load -> apply(load);
                 case StateCommand.DeleteCounter delete -> onCounterWritten(counters.delete(delete.key()));
             };
         } catch (CommandRejectedException e) {
@@ -155,6 +156,15 @@ final class WriteQueue {
         long deadline =
                 write.timeToLiveMillis() == 0 ? 0 : context.clock.wallMillis() - ageMillis + write.timeToLiveMillis();
         return onApplied(key, origin, context.store.put(origin, key, seen, value, timestamp, deadline), value.size());
+    }
+
+    private LocalWrite apply(StateCommand.Load load) {
+        StateKey key = load.key();
+        Origin origin = context.sharedOrigin;
+        if (context.store.lastWriteSince(key, load.timestamp()) != 0) return new LocalWrite(key, origin, 0);
+        Value value = load.value() == null ? Value.DELETED : Value.of(load.value());
+        long version = context.store.put(origin, key, null, value, load.timestamp(), load.deadlineMillis());
+        return onApplied(key, origin, version, value.size());
     }
 
     private void checkLimits(Write write, Origin origin, @Nullable VersionVector seen, byte[] value) {

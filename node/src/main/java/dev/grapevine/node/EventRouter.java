@@ -13,6 +13,7 @@ import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.stack.NodeEvent.ManagementRequested;
 import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ final class EventRouter implements MachineObserver {
     private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
     private @Nullable Consumer<? super Event> internalHandler; // guarded by this
     private volatile Runnable onJoinOrFailure = () -> {};
+    private volatile Consumer<StateEvent.Changed> onStateChanged = change -> {};
     private volatile @Nullable FailingOperations operations;
     private volatile long version;
     private volatile int live;
@@ -71,6 +73,11 @@ final class EventRouter implements MachineObserver {
         onJoinOrFailure = handler;
     }
 
+    /** Sets a handler that is called on the event loop and must not block. */
+    void onStateChanged(Consumer<StateEvent.Changed> handler) {
+        onStateChanged = handler;
+    }
+
     void reportOutcomesTo(FailingOperations operations) {
         this.operations = operations;
     }
@@ -102,6 +109,7 @@ final class EventRouter implements MachineObserver {
                 && (change.kind() == Kind.JOINED || change.kind() == Kind.RETURNED || change.kind() == Kind.FAILED))
             onJoinOrFailure.run();
         store.accept(event);
+        if (event instanceof StateEvent.Changed change) onStateChanged.accept(change);
         health.onEvent(event);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =

@@ -29,6 +29,7 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.node.aggregate.LocalAggregate;
+import dev.grapevine.node.backing.StoredMaps;
 import dev.grapevine.node.backup.LocalStateBackup;
 import dev.grapevine.node.backup.SetAsideState;
 import dev.grapevine.node.codec.CheckedCodec;
@@ -86,6 +87,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -110,6 +112,7 @@ final class LocalNode implements Grapevine {
     private final DecodingFailures decodingFailures;
     private final Replica replica;
     private final LocalReplicatedState state;
+    private final @Nullable StoredMaps storedMaps;
     private final RingRegistry rings;
     private final LocalRpc rpc;
     private final Topics topics;
@@ -146,7 +149,7 @@ final class LocalNode implements Grapevine {
         long bufferBytes = machine.settings().protocols().bufferBytes();
 
         // What most features use.
-        resources = new NodeResources(name, config.seedProviders, config.arbiter, store, recorder);
+        resources = new NodeResources(name, config.seedProviders, config.arbiter, config.backingStore, store, recorder);
         members = new MemberList(name, machine, driver, router::version, router::live);
         meters = new LocalMeters(driver, machine);
         decodingFailures = new DecodingFailures(name, driver, listeners, members::all);
@@ -165,8 +168,6 @@ final class LocalNode implements Grapevine {
                 log);
         replica = new Replica(
                 name, driver, machine.state(), listeners, new WriteBuffer(driver, machine.state(), meters, operations));
-        LocalStateBackup backup = new LocalStateBackup(replica, setAside, this::initialSync);
-        state = new LocalReplicatedState(replica, store, backup, decodingFailures);
         rings = new RingRegistry(
                 name,
                 driver,
@@ -176,6 +177,20 @@ final class LocalNode implements Grapevine {
                         : new ArbiterCalls(config.arbiter, config.get(SettingTable.CLUSTER), driver, blocking, meters),
                 operations);
         rpc = new LocalRpc(driver, members, rings, meters, spans, operations, decodingFailures, bufferBytes);
+        storedMaps = config.backingStore == null
+                ? null
+                : new StoredMaps(
+                        config.backingStore,
+                        config.storedMaps,
+                        config.get(SettingTable.CLUSTER),
+                        Duration.ofDays(30),
+                        replica,
+                        members,
+                        rpc,
+                        router.health()::hasSynced);
+        LocalStateBackup backup = new LocalStateBackup(replica, setAside, this::initialSync);
+        state = new LocalReplicatedState(
+                replica, store, storedMaps == null ? null : storedMaps::flush, backup, decodingFailures);
         PublishBuffer published =
                 new PublishBuffer(name, driver, router::generation, router.health(), meters, operations, bufferBytes);
         topics = new Topics(driver, listeners, meters, spans, published, decodingFailures);
@@ -194,8 +209,9 @@ final class LocalNode implements Grapevine {
                         .thenCompose(done -> rings.handOff())
                         .thenRun(published::beforeDrain)
                         .thenRun(replica.writes()::stopAccepting),
+                this::saveMaps,
                 config.get(SettingTable.DRAIN_TIMEOUT),
-                () -> store == null ? machine.state().quotas().collectionCount() : 0);
+                () -> store == null ? collectionsOutsideBackingStore() : 0);
 
         // What operators see.
         readiness = new Readiness(members, this::services, rpc, discovery);
@@ -205,12 +221,13 @@ final class LocalNode implements Grapevine {
                 driver,
                 router.health(),
                 this::isClosed,
-                readiness::isReady,
+                this::isReady,
                 log);
         List.of(operations, rings, listeners, discovery, decodingFailures.recent, setAside)
                 .forEach(health::add);
         if (tls != null) health.add(tls);
         if (store != null) health.add(store);
+        if (storedMaps != null) attach(storedMaps, extensions, router);
         meters.add(new NodeMetrics(health, driver, listeners, tls, decodingFailures));
         meters.add(samples -> rings.addMetrics(meters.downMembers(), samples));
         LocalManagement management = new LocalManagement(
@@ -264,6 +281,26 @@ final class LocalNode implements Grapevine {
         });
         driver.closed()
                 .thenRun(resources::release); // covers every way of stopping, including the end of a shared event loop
+    }
+
+    private void attach(StoredMaps maps, Extensions extensions, EventRouter router) {
+        health.add(maps);
+        extensions.attach("the backing store", () -> maps);
+        router.onStateChanged(maps::onChanged);
+        driver.closed().thenRun(maps::onClosed);
+        maps.start();
+    }
+
+    private CompletableFuture<List<String>> saveMaps() {
+        return storedMaps == null ? CompletableFuture.completedFuture(List.of()) : storedMaps.finish();
+    }
+
+    private int collectionsOutsideBackingStore() {
+        return machine.state().quotas().collectionCount() - (storedMaps == null ? 0 : storedMaps.collectionCount());
+    }
+
+    private boolean isReady(Set<NodeHealth.Kind> faults) {
+        return (storedMaps == null || storedMaps.isLoaded()) && readiness.isReady(faults);
     }
 
     /** Joins the seeds last, so that the application can register its handlers before peers know the node. */
@@ -359,9 +396,13 @@ final class LocalNode implements Grapevine {
     public CompletableFuture<Void> initialSync(Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
         discovery.start(); // otherwise a node that is still starting would wait for seeds that it has not contacted
-        return driver.command(new SyncCommand.Await(timeoutNanos))
+        long startNanos = driver.nowNanos();
+        CompletableFuture<Void> synced = driver.command(new SyncCommand.Await(timeoutNanos))
                 .thenAccept(result -> Waits.throwIfTimedOut(
                         result, "the initial sync of " + name + discovery.problemsInParentheses(), timeout));
+        StoredMaps maps = storedMaps;
+        if (maps == null) return synced;
+        return synced.thenCompose(done -> maps.whenLoaded(Math.max(0, timeoutNanos - (driver.nowNanos() - startNanos))));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.grapevine.node;
 
 import dev.grapevine.Arbiter;
+import dev.grapevine.BackingStore;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine.Builder;
 import dev.grapevine.SeedProvider;
@@ -10,6 +11,7 @@ import dev.grapevine.membership.Profile;
 import dev.grapevine.settings.Setting;
 import dev.grapevine.settings.SettingTable;
 import dev.grapevine.stack.Arguments;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.tracing.Tracing;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -110,6 +113,16 @@ public final class NodeBuilder implements Builder, Setting.Target {
             throw new IllegalArgumentException(
                     "the pollInterval of a seedProvider must be positive: " + provider.pollInterval());
         config.seedProviders.add(provider);
+        return this;
+    }
+
+    @Override
+    public Builder backingStore(BackingStore store, String... maps) {
+        Objects.requireNonNull(store, "store must not be null");
+        if (maps.length == 0) throw new IllegalArgumentException("a backingStore needs the name of at least one map");
+        for (String map : maps) Namespaces.lwwMap(map); // validates it
+        config.backingStore = store;
+        config.storedMaps = List.of(maps);
         return this;
     }
 

@@ -27,6 +27,7 @@ import static dev.grapevine.settings.SettingTable.TOPIC_BUFFER_BYTES;
 import static dev.grapevine.settings.SettingTable.TRANSPORT;
 
 import dev.grapevine.Arbiter;
+import dev.grapevine.BackingStore;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.core.Address;
@@ -61,6 +62,11 @@ final class NodeConfig {
 
     @Nullable
     Arbiter arbiter;
+
+    @Nullable
+    BackingStore backingStore;
+
+    List<String> storedMaps = List.of();
 
     @Nullable
     Tracing tracing;
@@ -160,6 +166,8 @@ final class NodeConfig {
     void checkCombinations() {
         if (get(PARTIAL_VIEW) && find(DATA_DIRECTORY).isPresent())
             throw new InvalidSettingException(PARTIAL_VIEW, " cannot be combined with ", DATA_DIRECTORY);
+        if (get(PARTIAL_VIEW) && backingStore != null)
+            throw new InvalidSettingException(PARTIAL_VIEW, " cannot be combined with a backing store");
         if (find(RECORD_MAX_BYTES).isPresent() && find(RECORD).isEmpty())
             throw new InvalidSettingException(RECORD_MAX_BYTES, " needs ", RECORD, ", which is not set");
         if (tls != null) return;

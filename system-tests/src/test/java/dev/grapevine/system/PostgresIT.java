@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Arbiter;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.core.Address;
 import dev.grapevine.seeds.JdbcArbiter;
+import dev.grapevine.seeds.JdbcBackingStore;
 import dev.grapevine.seeds.JdbcSeeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +21,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +41,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.ds.PGPooledConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Seeds and arbiter against a real PostgreSQL. */
+/** Seeds, arbiter and backing store against a real PostgreSQL. */
 class PostgresIT {
     @TempDir
     private static Path folder;
@@ -117,6 +121,24 @@ class PostgresIT {
                 assertThatThrownBy(() -> JdbcArbiter.of(replica.database("postgres"), "replicated")
                                 .read(key))
                         .hasMessageContainingAll("needs the primary", "read-only");
+        }
+    }
+
+    @Test
+    void aMapSurvivesItsLastMemberInTheDatabase() {
+        Grapevine.Builder member = Grapevine.builder("flags").backingStore(JdbcBackingStore.of(database), "flags");
+        byte[] largest = new byte[4 << 20];
+        try (Grapevine node = member.start()) {
+            LwwMap<byte[]> flags = node.state().lwwMap("flags", Codec.BYTES);
+            flags.putAll(Map.of("\0", largest, "deleted", new byte[0])).join();
+            node.state().flush().join();
+            flags.remove("deleted").join();
+        }
+        try (Grapevine node = member.start()) {
+            node.initialSync().join();
+            LwwMap<byte[]> flags = node.state().lwwMap("flags", Codec.BYTES);
+            assertThat(flags.keys()).containsExactly("\0");
+            assertThat(flags.get("\0").orElseThrow()).hasSameSizeAs(largest);
         }
     }
 

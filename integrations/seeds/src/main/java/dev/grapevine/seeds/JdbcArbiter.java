@@ -37,7 +37,6 @@ public final class JdbcArbiter implements Arbiter {
             "record_name VARCHAR(63) NOT NULL",
             "record_value VARCHAR(2000) NOT NULL",
             "value_hash VARCHAR(32) NOT NULL");
-    private static final String CONSTRAINT_VIOLATED = "23"; // a class of SQLSTATE
     private static final int MAX_READS = 10;
 
     private final SqlTable records;
@@ -116,7 +115,7 @@ public final class JdbcArbiter implements Arbiter {
         try {
             return session.update(sql, name, value, RecordNames.hash(value)) == 1;
         } catch (SQLException e) {
-            if (SqlFailures.hasState(e, CONSTRAINT_VIOLATED)) return false;
+            if (SqlFailures.hasState(e, SqlFailures.CONSTRAINT_VIOLATED)) return false;
             throw e;
         }
     }

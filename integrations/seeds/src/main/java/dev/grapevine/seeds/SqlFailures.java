@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells a busy pool, a slow database and an absent one apart, by the types and SQLSTATEs of their exceptions. */
 final class SqlFailures {
+    static final String CONSTRAINT_VIOLATED = "23"; // a class of SQLSTATE
+
     private static final int MAX_CAUSES = 10;
 
     private SqlFailures() {}

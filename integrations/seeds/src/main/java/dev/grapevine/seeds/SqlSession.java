@@ -74,6 +74,18 @@ final class SqlSession {
         }
     }
 
+    /** Returns a column type for binary values of at least 5 MiB. */
+    String binaryType() throws SQLException {
+        String product = connection.getMetaData().getDatabaseProductName();
+        return switch (product) {
+            case "PostgreSQL" -> "BYTEA";
+            case "MySQL", "MariaDB" -> "LONGBLOB";
+            case "Microsoft SQL Server" -> "VARBINARY(MAX)";
+            case "H2" -> "VARBINARY(5242880)";
+            default -> product.startsWith("DB2") ? "BLOB(5M)" : "BLOB";
+        };
+    }
+
     String qualify(String table) throws SQLException {
         return table.contains(".") ? table : defaultSchema.qualify(table, connection);
     }

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A table that is created when it is first needed, with a connection of its own. Thread-safe. */
 final class SqlTable {
+    /** Stands for the database's type of large binary values, on which no two agree. */
+    static final String BINARY = "<binary>";
+
     /** Statements on the table. */
     interface Work<T> {
         /** @param table its full name, which is safe to put into a statement */
@@ -60,8 +63,8 @@ final class SqlTable {
                 .map(column -> column.substring(0, column.indexOf(' ')))
                 .collect(Collectors.joining(", ", "SELECT ", " FROM " + table + " WHERE 1 = 0"));
         if (rejectionOf(session, probe) == null) return;
-        String definition =
-                "CREATE TABLE " + table + " (" + String.join(", ", columns) + ", PRIMARY KEY (" + primaryKey + "))";
+        String types = String.join(", ", columns).replace(BINARY, session.binaryType());
+        String definition = "CREATE TABLE " + table + " (" + types + ", PRIMARY KEY (" + primaryKey + "))";
         SQLException notCreated = rejectionOf(session, definition);
         if (notCreated == null) return;
         SQLException unreadable = rejectionOf(session, probe); // another node may have been faster

@@ -24,6 +24,7 @@ import org.springframework.core.env.Environment;
 @ConditionalOnBooleanProperty(name = "grapevine.enabled", matchIfMissing = true)
 @EnableConfigurationProperties({
     ArbiterProperties.class,
+    BackingStoreProperties.class,
     GrapevineProperties.class,
     RegistrationProperties.class,
     SeedProviderProperties.class,

@@ -20,7 +20,7 @@ import org.springframework.util.unit.DataSize;
  *     keeps waiting
  * @param executor name of the Executor bean that runs listeners; defaults to worker threads
  * @param quotas memory that a replicated map, set or counter may take, by its name; by default up to 80 % of the free space
- * @param joinInTests whether the node uses its addresses, seeds, arbiter, keys and directories in Spring Boot tests too
+ * @param joinInTests whether the node uses its addresses, seeds, arbiter, backing store, keys and directories in Spring Boot tests too
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineProperties(

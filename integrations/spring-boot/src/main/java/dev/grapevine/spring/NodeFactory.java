@@ -78,6 +78,7 @@ final class NodeFactory {
                 .create(providers.size()
                         + settings.find(SettingTable.SEEDS).orElse(List.of()).size())
                 .ifPresent(builder::arbiter);
+        new BackingStoreFactory(context).applyTo(builder);
     }
 
     private Grapevine withQuotas(Grapevine node) {

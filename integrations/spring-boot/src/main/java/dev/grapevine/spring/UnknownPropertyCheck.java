@@ -27,6 +27,7 @@ final class UnknownPropertyCheck {
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("grapevine");
     private static final List<Class<?>> TYPES = List.of(
             ArbiterProperties.class,
+            BackingStoreProperties.class,
             CoordinationProperties.class,
             GrapevineCacheProperties.class,
             GrapevineProperties.class,

@@ -41,6 +41,7 @@ public final class HealthMonitor {
             Kind.QUORUM_LOST,
             Kind.REPLICATION_FAILING,
             Kind.DISK_FAILING,
+            Kind.BACKING_STORE_FAILING,
             Kind.HANDOFF_STALLED,
             Kind.COLLECTION_FULL,
             Kind.TOPIC_STALLED,

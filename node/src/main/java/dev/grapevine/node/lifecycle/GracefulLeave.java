@@ -3,11 +3,13 @@ package dev.grapevine.node.lifecycle;
 import static dev.grapevine.node.logging.OperatorLog.LOG;
 
 import dev.grapevine.LeaveResult;
+import dev.grapevine.node.backing.StoredMaps;
 import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.stack.Drain;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,23 +29,29 @@ public final class GracefulLeave {
     private final Driver driver;
     private final ListenerRegistry listeners;
     private final Supplier<CompletableFuture<Void>> handOff;
+    private final Supplier<CompletableFuture<List<String>>> save;
     private final long drainTimeoutNanos;
     private final IntSupplier collectionsOnlyInMemory;
     private @Nullable CompletableFuture<LeaveResult> drained; // guarded by this
     private @Nullable CompletableFuture<LeaveResult> left; // guarded by this
 
-    /** @param handOff hands off ring keys, and then passes buffered writes to the machine; idempotent */
+    /**
+     * @param handOff hands off ring keys, and then passes buffered writes to the machine; idempotent
+     * @param save passes the drained writes to the backing store, and returns what that has not confirmed
+     */
     public GracefulLeave(
             String name,
             Driver driver,
             ListenerRegistry listeners,
             Supplier<CompletableFuture<Void>> handOff,
+            Supplier<CompletableFuture<List<String>>> save,
             Duration drainTimeout,
             IntSupplier collectionsOnlyInMemory) {
         this.name = name;
         this.driver = driver;
         this.listeners = listeners;
         this.handOff = handOff;
+        this.save = save;
         this.collectionsOnlyInMemory = collectionsOnlyInMemory;
         this.drainTimeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(drainTimeout), Long.MAX_VALUE / 4);
     }
@@ -58,8 +66,8 @@ public final class GracefulLeave {
     private synchronized CompletableFuture<LeaveResult> drain() {
         if (drained == null || drained.isCompletedExceptionally())
             drained = handOff.get()
-                    .thenCompose(done -> driver.command(
-                            new Drain.Start(drainTimeoutNanos), result -> report((Drain.Result) result)));
+                    .thenCompose(done -> driver.command(new Drain.Start(drainTimeoutNanos), Drain.Result.class::cast))
+                    .thenCompose(result -> save.get().thenApply(unsaved -> report(result, unsaved)));
         return drained;
     }
 
@@ -67,7 +75,7 @@ public final class GracefulLeave {
     public void await() {
         try {
             handOff.get().get();
-            drain().get(drainTimeoutNanos + ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+            drain().get(drainTimeoutNanos + StoredMaps.STOP_TIMEOUT.toNanos() + ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
             start().get(ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -77,8 +85,11 @@ public final class GracefulLeave {
         }
     }
 
-    private LeaveResult report(Drain.Result drain) {
-        LeaveResult result = new LeaveResult(drain.unconfirmed(), drain.missing());
+    private LeaveResult report(Drain.Result drain, List<String> unsaved) {
+        List<String> unconfirmed = new ArrayList<>(drain.unconfirmed());
+        unconfirmed.addAll(unsaved);
+        LeaveResult result = new LeaveResult(unconfirmed, drain.missing());
+        for (String writes : unsaved) LOG.warn("{} leaves, and could not save {}", name, writes);
         int collections = drain.isLast() ? collectionsOnlyInMemory.getAsInt() : 0;
         if (collections > 0)
             LOG.warn(
@@ -87,6 +98,7 @@ public final class GracefulLeave {
                     collections == 1 ? "1 collection" : collections + " collections");
         if (result.isDrained()) return result;
         listeners.publish(result);
+        if (drain.unconfirmed().isEmpty()) return result;
         boolean isExpected = drain.missing().isEmpty() && (collections > 0 || !drain.timedOut());
         Level expected = drain.isLast() ? Level.DEBUG : Level.INFO; // when all stop, nobody can confirm anything
         LOG.atLevel(isExpected ? expected : Level.WARN)

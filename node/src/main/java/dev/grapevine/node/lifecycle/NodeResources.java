@@ -3,6 +3,7 @@ package dev.grapevine.node.lifecycle;
 import static dev.grapevine.node.logging.OperatorLog.LOG;
 
 import dev.grapevine.Arbiter;
+import dev.grapevine.BackingStore;
 import dev.grapevine.RejectedException;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.Subscription;
@@ -30,6 +31,7 @@ public final class NodeResources {
             String name,
             List<SeedProvider> providers,
             @Nullable Arbiter arbiter,
+            @Nullable BackingStore backingStore,
             @Nullable NodeStore store,
             @Nullable Recorder recorder) {
         this.name = name;
@@ -37,6 +39,7 @@ public final class NodeResources {
         this.recorder = recorder;
         for (SeedProvider provider : providers) disconnects.add(provider::disconnect);
         if (arbiter != null) disconnects.add(arbiter::disconnect);
+        if (backingStore != null) disconnects.add(backingStore::disconnect);
     }
 
     /** Closes all files and outside connections until {@link #resume}. */
@@ -57,7 +60,7 @@ public final class NodeResources {
             try {
                 disconnect.run();
             } catch (RuntimeException e) {
-                LOG.warn("{}: a seed provider or the arbiter failed to disconnect", name, e);
+                LOG.warn("{}: a seed provider, the arbiter or the backing store failed to disconnect", name, e);
             }
         }
     }

@@ -24,12 +24,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the views of the {@link Replica}. */
+/**
+ * Opens the views of the {@link Replica}.
+ *
+ * @param flushStoredMaps takes a timeout in nanoseconds; null without a backing store
+ */
 public record LocalReplicatedState(
-        Replica replica, @Nullable NodeStore store, StateBackup backup, DecodingFailures failures)
+        Replica replica, @Nullable NodeStore store, @Nullable LongFunction<CompletableFuture<Void>> flushStoredMaps,
+        StateBackup backup, DecodingFailures failures)
         implements ReplicatedState {
     @Override
     public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
@@ -103,6 +109,13 @@ public record LocalReplicatedState(
 
     @Override
     public CompletableFuture<Void> flush(Duration timeout) {
+        long timeoutNanos = Waits.toNanos(timeout);
+        if (flushStoredMaps == null) return flushLog(timeout);
+        CompletableFuture<Void> saved = replica.afterAcceptedWrites(() -> flushStoredMaps.apply(timeoutNanos));
+        return store == null ? saved : flushLog(timeout).thenCompose(done -> saved);
+    }
+
+    private CompletableFuture<Void> flushLog(Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
         if (store == null)
             return replica.driver()
