@@ -42,7 +42,9 @@ public final class QuotaForecast {
                     RejectionReason.TOO_LARGE,
                     "the values of the key take " + siblingBytes + " bytes, the limit is " + SiblingLimit.MAX_BYTES);
         Entry replaced = store.get(key);
-        long growth = bytes - (replaced == null ? 0 : StateUsage.bytes(key, replaced));
+        long growth = bytes;
+        if (replaced != null)
+            for (Sibling sibling : replaced.liveSiblings()) growth -= StateUsage.bytes(key, sibling);
         // Beyond the quota of a multi-value map, the values of other writers make no room.
         grow(key, growth, growth <= 0 && (Namespaces.isLww(key) || Namespaces.isSet(key)));
     }
