@@ -285,7 +285,7 @@ final class LocalNode implements Grapevine {
 
     private void attach(StoredMaps maps, Extensions extensions, EventRouter router) {
         health.add(maps);
-        extensions.attach("the backing store", () -> maps);
+        extensions.attach("the backing store", () -> new StoredMapsExtension(maps));
         router.onStateChanged(maps::onChanged);
         driver.closed().thenRun(maps::onClosed);
         maps.start();

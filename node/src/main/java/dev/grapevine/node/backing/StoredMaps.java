@@ -13,7 +13,6 @@ import dev.grapevine.node.state.CollectionType;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.tasks.BlockingCalls;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateEvent;
@@ -37,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * leaves, and when it is its {@linkplain ReconciliationTurns turn}. One task at a time does all that, off the event loop.
  * Thread-safe.
  */
-public final class StoredMaps implements NodeHealth.Check, ExtensionHost.Extension {
+public final class StoredMaps implements NodeHealth.Check {
     /** How long a node that stops waits for the store. */
     public static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -145,10 +144,19 @@ public final class StoredMaps implements NodeHealth.Check, ExtensionHost.Extensi
         return afterNextPass(false, timeoutNanos);
     }
 
-    /** Like {@link #flush}, also for the writes of others, which may have crashed. Returns what is unconfirmed. */
+    /** Like {@link #flush}, also for accepted writes and those of others, which may have crashed. */
+    public CompletableFuture<Void> saveAll() {
+        return replica.afterAcceptedWrites(() -> afterNextPass(true, STOP_TIMEOUT.toNanos()));
+    }
+
+    public void reconcileSoon() {
+        request(true);
+    }
+
+    /** Saves all for the last time, and returns what is unconfirmed. */
     public CompletableFuture<List<String>> finish() {
         isLeaving = true;
-        return afterNextPass(true, STOP_TIMEOUT.toNanos())
+        return saveAll()
                 .handle((done, error) -> error == null
                         ? List.of()
                         : List.of("the latest writes of " + String.join(", ", maps) + " in " + store + ": " + problem()));
@@ -295,24 +303,5 @@ public final class StoredMaps implements NodeHealth.Check, ExtensionHost.Extensi
                 NodeHealth.Kind.BACKING_STORE_FAILING,
                 maps,
                 store + " fails (" + problem() + "), so " + consequence + ": repair it, and keep a member running"));
-    }
-
-    // ---- as an extension ----
-
-    /** The node calls {@link #finish} later, once it takes no more writes. */
-    @Override
-    public CompletableFuture<?> beforeLeave() {
-        return CompletableFuture.completedFuture(true);
-    }
-
-    @Override
-    public CompletableFuture<?> beforeSuspend() {
-        return replica.afterAcceptedWrites(() -> afterNextPass(true, STOP_TIMEOUT.toNanos()))
-                .handle((done, error) -> true);
-    }
-
-    @Override
-    public void afterResume() {
-        request(true);
     }
 }
