@@ -596,6 +596,13 @@ public interface Grapevine extends AutoCloseable {
         Builder stateBytesPerSecond(long bytes);
 
         /**
+         * For how long members may be apart, cut off or stopped, and still merge their replicated state exactly. One that
+         * returns later sets its state aside. Deletes are remembered for this long, at 16 bytes each. The default is 4
+         * days. It must be from 10 s to ten years.
+         */
+        Builder maxSeparation(Duration time);
+
+        /**
          * Discards replicated state that this node must not merge with the cluster's, as suits a cache. By default the node
          * keeps it and reports {@code STATE_SET_ASIDE}, until an operator imports or discards it.
          */

@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A replicated last-writer-wins (LWW) map, a CRDT that any node may write. Conflicts between concurrent writes and
  * deletes are resolved by hybrid logical clock. A delete leaves a tombstone, so it also wins against older writes from
- * members that were partitioned. Tombstones are garbage-collected after 10 to 20 minutes unless a member is failed, or beyond 100,000;
- * the timestamps of the latest 1,024 are kept. Thread-safe.
+ * members that were partitioned. It is remembered for {@link Grapevine.Builder#maxSeparation}. Thread-safe.
  * <pre>{@code
  * node.state().lwwMap("config", Codec.STRING).put("mode", "blue");
  * }</pre>

@@ -85,6 +85,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         STATE_SET_ASIDE(Feature.STATE, "grapevine state set-aside --addr ADDRESS"),
         /** In the last 40 s an audit has found that this node's values differ from those of other replicas. */
         STATE_DIVERGED(Feature.STATE, "grapevine state verify --addr ADDRESS"),
+        /** For lack of memory, deletes are forgotten before {@link Grapevine.Builder#maxSeparation} has passed. */
+        SEPARATION_SHORTENED(Feature.STATE, "grapevine state --addr ADDRESS"),
         /** A collection is at its {@linkplain ReplicatedState#setQuota quota}, and rejects writes that would make it larger. */
         COLLECTION_FULL(Feature.STATE, "grapevine state --addr ADDRESS"),
         /** For 20 s a subscriber has kept messages waiting without progress, or waits for delivery have mostly failed. */

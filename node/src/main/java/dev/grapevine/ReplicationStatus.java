@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.core.Convergence;
+import java.time.Duration;
 import java.util.function.Consumer;
 
 /** Reports on state replication at this node. */
@@ -38,6 +39,12 @@ public interface ReplicationStatus {
 
     /** Returns the number of tombstones kept because some member may not have seen them yet. */
     int tombstones();
+
+    /**
+     * Returns for how long a member that returns now can have been apart, and still merge: the setting {@link
+     * Grapevine.Builder#maxSeparation}, or less if memory has been too short to remember as much.
+     */
+    Duration maxSeparation();
 
     /** Returns the total bytes sent for state replication. */
     long sentBytes();

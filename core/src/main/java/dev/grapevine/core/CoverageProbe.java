@@ -74,32 +74,34 @@ public enum CoverageProbe {
     LOG_HAS_GAP,
     /** A write arrives before an earlier one of the same member. */
     UPDATES_OUT_OF_ORDER,
-    /** A member that was removed returns over a minute after all its values were overwritten. */
-    ARCHIVED_ORIGIN_REACTIVATED,
-    /** A process has ended, and all its values have been overwritten for a minute. */
+    /** A checkpoint lists a process that has ended, and whose values are all overwritten. */
     ORIGIN_ARCHIVED,
+    /** A checkpoint is older than {@code maxSeparation}, or the history takes too much memory. */
+    CHECKPOINT_FORGOTTEN,
+    /** Members have made checkpoints while they were apart, and meet again in time. */
+    HISTORIES_MERGED,
     /** All live members have seen a delete. */
     TOMBSTONE_COLLECTED,
     /** One key has been written by three processes that have ended, faster than its history is collected. */
     LONG_VECTOR_PRUNED,
     /** Tombstones stay for so long that another member than the first tries to collect them. */
     COLLECTION_TAKEN_OVER,
-    /** A delete in a last-writer-wins map is ten to twenty minutes old, or there are too many. */
-    LWW_DELETE_EXPIRED,
+    /** A checkpoint takes over a delete in a last-writer-wins map. */
+    LWW_DELETE_PACKED,
     /** A member lacks updates whose tombstones a peer has collected, and compares all entries with it. */
     RECONCILIATION_FINISHED,
     /** A key arrives from a third member during a full reconciliation. */
     RECONCILIATION_EXTENDED,
     /** The peer of a full reconciliation falls silent after the comparison. */
     RECONCILIATION_TIMED_OUT,
-    /** A member returns with state after more than {@link Limit#RETIRED_ORIGINS} origins have retired without it. */
+    /** A member returns with state after more than {@code maxSeparation}, or with that of another installation. */
     STATE_SET_ASIDE,
     /** Such a member has kept running, and has written itself. */
     OWN_WRITES_SET_ASIDE,
-    /** A counter has been folded so often that its oldest runs become one sum. */
+    /** A counter's runs were folded more than {@code maxSeparation} ago, and become one sum. */
     COUNTER_WATERMARK_RAISED,
-    /** A member returns with increments that are older than those that the others have summed up. */
-    LATE_COUNTER_RUN,
+    /** A counter is deleted by a member that lacks the run into which others are folded meanwhile. */
+    FOLDED_RUN_DELETED,
     /** Four processes that changed a counter have ended, and all members agree to fold their runs. */
     COUNTER_FOLDED,
     /** A member that has written finds itself in a minority, or resumes after ten seconds. */

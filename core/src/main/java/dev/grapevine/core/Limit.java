@@ -57,24 +57,15 @@ public enum Limit {
 
     // ---- replicated state ----
 
-    /** The deletes in last-writer-wins maps that a member remembers after it has collected their tombstones. */
-    REMEMBERED_DELETES(1_024, 2, Effect.FORGETS),
     /**
-     * The deletes in last-writer-wins maps that wait for a failed member. All but the first member keep a quarter more.
+     * The memory for remembered deletes, retired origins and the ended runs of counters, unless the heap allows less.
+     * Beyond it, they are forgotten before {@code maxSeparation}.
      */
-    TOMBSTONES(100_000, 2, Effect.FORGETS),
-    /**
-     * The ended runs of a counter that are folded at once while a member is failed. The later totals of a folded run
-     * count for a quarter as many folds, and for at least two.
-     */
-    COUNTER_RUNS(64, 2, Effect.FORGETS),
-    /**
-     * The retired origins that a member may miss before it sets its state aside. Members keep a quarter more, and
-     * forget at most one in two seconds.
-     */
-    RETIRED_ORIGINS(400, 3, Effect.FORGETS),
-    /** The deletes in last-writer-wins maps that become ordinary tombstones in one input. */
-    TOMBSTONES_PER_BATCH(1_000, 2, Effect.DELAYS),
+    HISTORY_KIBIBYTES(65_536, 8, Effect.FORGETS),
+    /** The ended runs of a counter that are folded at once. */
+    COUNTER_RUNS(4, 2, Effect.DELAYS),
+    /** The deletes in last-writer-wins maps that one checkpoint takes over. */
+    DELETES_PER_CHECKPOINT(4_096, 2, Effect.DELAYS),
     /** The keys that the collection of tombstones visits in one input. */
     KEYS_PER_SWEEP(2_048, 2, Effect.DELAYS),
     /** The origins whose tombstones one round of collection covers. */

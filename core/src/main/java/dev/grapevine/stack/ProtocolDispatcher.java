@@ -197,6 +197,7 @@ final class ProtocolDispatcher {
         StateSettings stateSettings = new StateSettings(
                         period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond())
                 .limitedTo(protocols.bufferBytes())
+                .withMaxSeparationNanos(protocols.maxSeparationNanos())
                 .withLimits(protocols.limits());
         RumorProtocol rumors =
                 new RumorProtocol(settings.rumors(), protocols.historyNanos(), protocols.bufferBytes(), random.split());

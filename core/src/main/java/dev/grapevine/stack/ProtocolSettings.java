@@ -10,6 +10,7 @@ import dev.grapevine.state.StateSettings;
  * @param bufferBytes the unit of all limits on queued and buffered payloads, {@code >= 4 MiB}; see {@link #forHeap}
  * @param topicBufferBytes memory for retained topic messages, {@code >= 2 MiB}
  * @param stateBytesPerSecond average bandwidth limit of state replication, {@code >= 1024}; none by default
+ * @param maxSeparationNanos see {@link StateSettings#maxSeparationNanos}
  * @param historyNanos TTL of rumors, and how long topic publishers are tracked after their messages expire; a day by
  *     default, and must be the same on all nodes
  * @param persistState whether to publish {@link dev.grapevine.state.StateEvent.Persist} events
@@ -19,6 +20,7 @@ public record ProtocolSettings(
         long bufferBytes,
         long topicBufferBytes,
         long stateBytesPerSecond,
+        long maxSeparationNanos,
         long historyNanos,
         boolean persistState,
         @OmittedIfEmpty Limits limits) {
@@ -47,13 +49,13 @@ public record ProtocolSettings(
             long stateBytesPerSecond,
             long historyNanos,
             boolean persistState) {
-        this(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persistState, Limits.DEFAULT);
+        this(bufferBytes, topicBufferBytes, stateBytesPerSecond,StateSettings.DEFAULT_SEPARATION_NANOS, historyNanos, persistState, Limits.DEFAULT);
     }
 
     /** Returns a copy with different {@link #limits}. */
     public ProtocolSettings withLimits(Limits shrunk) {
         return new ProtocolSettings(
-                bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persistState, shrunk);
+                bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, shrunk);
     }
 
     /**
@@ -62,26 +64,31 @@ public record ProtocolSettings(
      */
     public ProtocolSettings forHeap(long heapBytes) {
         long bytes = Math.clamp(heapBytes / 16, MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
-        return new ProtocolSettings(bytes, bytes / 2, stateBytesPerSecond, historyNanos, persistState, limits);
+        return new ProtocolSettings(bytes, bytes / 2, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #topicBufferBytes}. */
     public ProtocolSettings withTopicBufferBytes(long bytes) {
-        return new ProtocolSettings(bufferBytes, bytes, stateBytesPerSecond, historyNanos, persistState, limits);
+        return new ProtocolSettings(bufferBytes, bytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #stateBytesPerSecond}. */
     public ProtocolSettings withStateBytesPerSecond(long bytes) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, bytes, historyNanos, persistState, limits);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, bytes, maxSeparationNanos, historyNanos, persistState, limits);
+    }
+
+    /** Returns a copy with a different {@link #maxSeparationNanos}. */
+    public ProtocolSettings withMaxSeparationNanos(long nanos) {
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, nanos, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #persistState}. */
     public ProtocolSettings withPersistState(boolean persist) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, historyNanos, persist, limits);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persist, limits);
     }
 
     /** Returns a copy with a different {@link #historyNanos}. */
     public ProtocolSettings withHistoryNanos(long nanos) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, nanos, persistState, limits);
+        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, nanos, persistState, limits);
     }
 }

@@ -19,16 +19,15 @@ import org.jspecify.annotations.Nullable;
  * CounterState#compact}), and the first of the view takes them once a watch has shown that all have the same.
  */
 final class CounterCompactor {
-    private static final long ALL_LIVE = 2; // a bit of the agreement, since members may list different failed ones
-
     private final ReplicaContext context;
     private final StateStore store;
     private final Watches watches;
     private final Set<String> candidates =
             new TreeSet<>(); // includes the namespaces of all counters that have a next step
-    private final Set<String> crowded = new TreeSet<>(); // those that may get one when a member goes
+    private final Set<String> crowded = new TreeSet<>(); // those that may get one when a member goes, or the horizon moves
     private Watches.@Nullable Watch watch;
     private long nextCompareNanos;
+    private long horizon; // when the candidates were last chosen
 
     CounterCompactor(ReplicaContext context, Watches watches) {
         this.context = context;
@@ -39,6 +38,20 @@ final class CounterCompactor {
 
     void onRestored() {
         store.visible.table.forEach(Namespaces::isCounter, (key, entry) -> onReplaced(key, Entry.ABSENT, entry));
+    }
+
+    /** Notes that this counter has been deleted, perhaps by a member that lacked the entry with its ledger. */
+    void onDeleted(String namespace) {
+        if (!crowded.contains(namespace)) return;
+        candidates.add(namespace);
+        schedule(context.settings.collectNanos());
+    }
+
+    /** Called after every input. */
+    void update() {
+        if (horizon == store.checkpoints.horizon().id()) return;
+        horizon = store.checkpoints.horizon().id();
+        onViewChanged();
     }
 
     void onReplaced(StateKey key, Entry before, Entry after) {
@@ -58,9 +71,9 @@ final class CounterCompactor {
     }
 
     /** Returns the steps of the first candidates, and drops those that have none. */
-    private List<Compaction> steps(long agreement) {
-        boolean allLive = (agreement & ALL_LIVE) != 0;
+    private List<Compaction> steps() {
         List<Compaction> steps = new ArrayList<>();
+        List<Compaction> corrections = new ArrayList<>();
         Iterator<String> remaining = candidates.iterator();
         for (int visited = 0; remaining.hasNext(); visited++) {
             if (context.limits.isReached(Limit.STEPS_PER_COMPACTION, steps.size())) break;
@@ -70,15 +83,24 @@ final class CounterCompactor {
             }
             String namespace = remaining.next();
             Map<StateKey, Entry> entries = CounterState.entries(store, namespace);
-            if (entries.size() >= CounterState.runsPerFold(context.limits)) crowded.add(namespace);
+            List<CounterState> views = CounterState.of(entries);
+            if (entries.size() >= context.limits.get(Limit.COUNTER_RUNS)
+                    || views.stream().anyMatch(CounterState::hasLines)) crowded.add(namespace);
             else crowded.remove(namespace);
-            List<Compaction> own = CounterState.of(entries).stream()
-                    .map(view -> view.compact(this::isRunning, allLive, context.limits))
+            if (views.stream().anyMatch(CounterState::hasLines) && CounterDeletes.hasCounter(namespace, store))
+                for (CounterState view : views) corrections.add(view.without(run -> CounterDeletes.hasRun(run, store)));
+            List<Compaction> own = views.stream()
+                    .map(view -> view.compact(this::isRunning, store.checkpoints, context.limits))
                     .filter(step -> !step.isEmpty())
                     .toList();
             if (!steps.addAll(own)) remaining.remove();
         }
-        return steps;
+        corrections.removeIf(Compaction::isEmpty);
+        if (corrections.isEmpty()) return steps;
+        // These complete the application's deletes, and so need no agreement.
+        CoverageProbe.FOLDED_RUN_DELETED.hit();
+        apply(corrections);
+        return List.of();
     }
 
     private boolean isRunning(Origin origin) {
@@ -86,35 +108,29 @@ final class CounterCompactor {
         return member != null && member.isLive();
     }
 
-    /** Returns a hash of the steps, never 0, with the bit {@link #ALL_LIVE} of {@code flags}. */
-    private static long agreement(List<Compaction> steps, long flags) {
+    /** Returns a hash of the steps, never 0. */
+    private static long agreement(List<Compaction> steps) {
         long hash = 0;
         for (Compaction step : steps) hash = Hash.join(hash, step.hash());
-        return hash << 2 | (flags & ALL_LIVE) | 1;
+        return hash | 1;
     }
 
     /** Returns whether this node has the same steps. It looks at most once an interval; the proposer retries. */
     boolean agrees(long agreement) {
-        if (context.nowNanos < nextCompareNanos || mayBeInMinority()) return false;
+        if (context.nowNanos < nextCompareNanos) return false;
         nextCompareNanos = context.nowNanos + context.settings.intervalNanos();
-        return agreement(steps(agreement), agreement) == agreement;
-    }
-
-    /** A side that has restarted lists nobody as failed. This ends, since its seeds and former peers may be gone for good. */
-    private boolean mayBeInMinority() {
-        return context.nowNanos < LwwTombstones.GRACE_NANOS && context.node().hasStartedInMinority();
+        return agreement(steps()) == agreement;
     }
 
     /** Proposes the next steps, if that is this node's task. */
     void check() {
-        long flags = context.members.allLive() ? ALL_LIVE : 0;
-        List<Compaction> steps = steps(flags);
+        List<Compaction> steps = steps();
         boolean proposes = !steps.isEmpty()
                 && !context.isJoining
-                && !mayBeInMinority()
+                && store.checkpoints.horizon().cluster() != 0
                 && context.view.selfIndex() == 0
                 && context.view.size() >= context.members.minLive();
-        long agreement = proposes ? agreement(steps, flags) : 0;
+        long agreement = proposes ? agreement(steps) : 0;
         if (watch != null && watch.agreement != agreement) watches.cancel(watch);
         if (proposes && !watches.isRunning(watch))
             watch = watches.start(VersionVector.EMPTY, agreement, new BitSet(), acks -> {
@@ -124,9 +140,12 @@ final class CounterCompactor {
     }
 
     private void onAgreed(long agreement) {
-        List<Compaction> steps = steps(agreement);
+        List<Compaction> steps = steps();
         schedule(2 * context.settings.intervalNanos());
-        if (agreement(steps, agreement) != agreement) return;
+        if (agreement(steps) == agreement) apply(steps);
+    }
+
+    private void apply(List<Compaction> steps) {
         Origin origin = context.sharedOrigin;
         for (Compaction step : steps) {
             CounterRun base = step.base();

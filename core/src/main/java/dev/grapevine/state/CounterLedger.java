@@ -1,36 +1,39 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.CoverageProbe;
-import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 
 /**
- * The totals of a counter's folded {@linkplain CounterRun runs}: one sum for all up to a <em>watermark</em>, and a line for each
- * later one. Lines merge by maximum and the higher watermark wins, so a run counts once however many members fold it.
+ * The totals of a counter's folded {@linkplain CounterRun runs}: a line for each, and one sum for those that were folded
+ * before the {@link Horizon}. Lines merge by maximum, so a run counts once however many members fold it, and with its
+ * latest totals. Every member that may still merge has the lines of the sum, so of two sums the later wins.
  */
 final class CounterLedger {
-    private static final long MAX_FOLDS = 1L << 48;
-
-    /** @param fold the number of the fold that added the line */
-    private record Line(long timestamp, long fold, CounterTotals totals) {
+    /**
+     * @param foldedMillis the time in the id of the newest checkpoint when the line was added
+     * @param isDeleted see {@link CounterDeletes}. Its totals then stay at 0
+     */
+    private record Line(long foldedMillis, CounterTotals totals, boolean isDeleted) {
         Line max(Line other) {
-            return new Line(Math.max(timestamp, other.timestamp), Math.max(fold, other.fold), totals.max(other.totals));
+            boolean deleted = isDeleted || other.isDeleted;
+            return new Line(Math.max(foldedMillis, other.foldedMillis), deleted ? CounterTotals.NONE : totals.max(other.totals), deleted);
         }
     }
 
     private final Map<Long, Line> lines = new TreeMap<>(); // by the id of the run
-    private long watermark;
+    private long watermark; // the sum has the lines up to this time
     private CounterTotals sum = CounterTotals.NONE;
-    private long folds;
 
-    long watermark() {
-        return watermark;
+    boolean hasLines() {
+        return !lines.isEmpty();
     }
 
     boolean lists(long run) {
@@ -43,58 +46,50 @@ final class CounterLedger {
         return value;
     }
 
-    long lastTimestamp() {
-        long last = watermark;
-        for (Line line : lines.values()) last = Math.max(last, line.timestamp);
-        return last;
+    /** Adds a line for a run, unless it has one. */
+    void add(long run, long foldedMillis, CounterTotals totals) {
+        lines.putIfAbsent(run, new Line(Math.min(Math.max(foldedMillis, watermark + 1), CounterRun.MAX_TIMESTAMP), totals, false));
     }
 
-    long countAfter(long timestamp) {
-        return lines.values().stream()
-                .filter(line -> line.timestamp > timestamp)
-                .count();
+    /** Raises the totals of a run, if it has a line. */
+    void raise(long run, CounterTotals totals) {
+        lines.computeIfPresent(run, (id, line) -> line.max(new Line(0, totals, false)));
     }
 
-    /** Adds a line for a run above the watermark, or raises the totals of the one that it has. */
-    void add(long run, long timestamp, CounterTotals totals) {
-        Line line = lines.get(run);
-        if (line != null) lines.put(run, new Line(line.timestamp, line.fold, line.totals.max(totals)));
-        else if (timestamp > watermark) lines.put(run, new Line(timestamp, folds, totals));
+    Set<Long> runs() {
+        return lines.keySet();
+    }
+
+    /** Stops counting the lines of these runs. */
+    void delete(LongPredicate isDeleted) {
+        lines.replaceAll((run, line) ->
+                !line.isDeleted && isDeleted.test(run) ? line.max(new Line(0, CounterTotals.NONE, true)) : line);
     }
 
     void join(CounterLedger other) {
         if (other.watermark == watermark) sum = sum.max(other.sum);
         else if (other.watermark > watermark) sum = other.sum;
         watermark = Math.max(watermark, other.watermark);
-        folds = Math.max(folds, other.folds);
         other.lines.forEach((run, line) -> lines.merge(run, line, Line::max));
-        lines.values().removeIf(line -> line.timestamp <= watermark);
+        lines.values().removeIf(line -> line.foldedMillis <= watermark);
     }
 
     /**
-     * Begins a fold. Moves the oldest lines to the sum, up to one of the last folds or a run that has an entry.
+     * Moves the lines from before the horizon to the sum.
      *
-     * @param keptFolds how many keep their lines, so that later totals of their runs still count
+     * @param withEntries the runs that would count again without their lines
      */
-    void beginFold(List<CounterRun> withEntries, int keptFolds) {
-        long watermarkBefore = watermark;
-        long end = Long.MAX_VALUE;
-        for (Line line : lines.values()) if (folds - line.fold < keptFolds) end = Math.min(end, line.timestamp);
-        for (CounterRun run : withEntries) {
-            Line line = lines.get(run.id());
-            end = Math.min(end, line == null ? run.timestamp() : line.timestamp);
-        }
+    void sumUp(long horizonMillis, List<CounterRun> withEntries) {
+        long end = horizonMillis;
+        for (CounterRun run : withEntries)
+            if (lines.get(run.id()) instanceof Line line) end = Math.min(end, line.foldedMillis);
         for (Line line : lines.values()) {
-            if (line.timestamp >= end) continue;
+            if (line.foldedMillis >= end) continue;
             sum = sum.plus(line.totals);
-            watermark = Math.max(watermark, line.timestamp);
+            watermark = Math.max(watermark, line.foldedMillis);
+            CoverageProbe.COUNTER_WATERMARK_RAISED.hit();
         }
-        lines.values().removeIf(line -> line.timestamp <= watermark);
-        Invariant.check(
-                watermark == watermarkBefore || watermark < end,
-                "the watermark stays below every run that has an entry");
-        if (watermark > watermarkBefore) CoverageProbe.COUNTER_WATERMARK_RAISED.hit();
-        folds = Math.min(MAX_FOLDS, folds + 1);
+        lines.values().removeIf(line -> line.foldedMillis <= watermark);
     }
 
     /** Returns a hash of all but the totals in the lines, which running writers may still raise. */
@@ -109,16 +104,15 @@ final class CounterLedger {
     }
 
     void write(Fields out) {
-        assert lines.values().stream().allMatch(line -> line.timestamp >= watermark && line.fold <= folds)
-                : "a ledger has lines only for past folds and above its watermark";
+        assert lines.values().stream().allMatch(line -> line.foldedMillis >= watermark)
+                : "a ledger has lines only above its watermark";
         out.varint(watermark);
         sum.write(out);
-        out.varint(folds);
         out.varint(lines.size());
         lines.forEach((run, line) -> {
             out.varint(run);
-            out.varint(line.timestamp - watermark);
-            out.varint(folds - line.fold);
+            out.flag(line.isDeleted);
+            out.varint(line.foldedMillis - watermark);
             line.totals.write(out);
         });
     }
@@ -128,14 +122,12 @@ final class CounterLedger {
         CounterLedger ledger = new CounterLedger();
         ledger.watermark = Wire.varint(from, CounterRun.MAX_TIMESTAMP);
         ledger.sum = CounterTotals.read(from);
-        ledger.folds = Wire.varint(from, MAX_FOLDS);
-        for (long count = Wire.varint(from, from.remaining()); count > 0; count--)
-            ledger.lines.put(
-                    Wire.varint(from, Long.MAX_VALUE),
-                    new Line(
-                            ledger.watermark + Wire.varint(from, CounterRun.MAX_TIMESTAMP - ledger.watermark),
-                            ledger.folds - Wire.varint(from, ledger.folds),
-                            CounterTotals.read(from)));
+        for (long count = Wire.varint(from, from.remaining()); count > 0; count--) {
+            long run = Wire.varint(from, Long.MAX_VALUE);
+            boolean isDeleted = Wire.varint(from, 1) == 1;
+            long foldedMillis = ledger.watermark + Wire.varint(from, CounterRun.MAX_TIMESTAMP - ledger.watermark);
+            ledger.lines.put(run, new Line(foldedMillis, CounterTotals.read(from), isDeleted));
+        }
         return ledger;
     }
 }

@@ -71,6 +71,10 @@ record CounterRun(
         return find(entry, FIRST) != null && find(entry, LEDGER) == null;
     }
 
+    static boolean isLedger(Sibling sibling) {
+        return sibling.value().size() > 0 && sibling.value().bytes()[0] == LEDGER;
+    }
+
     private static @Nullable Sibling find(Entry entry, byte kind) {
         for (Sibling sibling : entry.siblings())
             if (sibling.value().size() > 0 && sibling.value().bytes()[0] == kind) return sibling;

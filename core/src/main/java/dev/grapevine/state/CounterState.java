@@ -1,9 +1,7 @@
 package dev.grapevine.state;
 
-import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
-import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,7 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 public final class CounterState {
     /** Maximum magnitude of one increment. */
     public static final long MAX_DELTA = 1L << 40;
-
-    /** The least number of ended runs that are folded at once. */
-    private static final int RUNS_PER_FOLD = 4;
 
     /** A step of compaction: entries to delete, and perhaps a new ledger for the entry of {@code base}. */
     record Compaction(List<StateKey> deleted, @Nullable CounterRun base, CounterLedger ledger) {
@@ -46,10 +44,9 @@ public final class CounterState {
     final long deadlineMillis;
     final List<CounterRun> open = new ArrayList<>(); // oldest first, as are the other lists
     private final List<CounterRun> folded = new ArrayList<>();
-    private final List<CounterRun> late = new ArrayList<>(); // below the watermark: stale copies, or never folded
     private final List<CounterRun> revived = new ArrayList<>(); // by a write that was concurrent with their delete
     private final CounterLedger ledger = new CounterLedger(); // the join of all that is known of the folded runs
-    private @Nullable CounterRun base; // the oldest, so that no two members fold two entries into each other
+    private final List<CounterRun> undeleted = new ArrayList<>();
 
     private CounterState(long deadlineMillis, List<CounterRun> runs) {
         this.deadlineMillis = deadlineMillis;
@@ -57,20 +54,11 @@ public final class CounterState {
         for (CounterRun run : runs)
             if (run.ledger() != null && (run.first() != null || ledger.lists(run.id()))) ledger.join(run.ledger());
         for (CounterRun run : runs) {
-            boolean isAbove = run.timestamp() > ledger.watermark();
-            if (base == null && run.first() != null && (isAbove || run.ledger() != null)) base = run;
+            if (run.first() != null) undeleted.add(run);
             if (ledger.lists(run.id()) || run.first() != null && run.ledger() != null) folded.add(run);
-            else if (run.first() == null) revived.add(run);
-            else (isAbove ? open : late).add(run);
+            else (run.first() == null ? revived : open).add(run);
         }
-        for (CounterRun run : folded) ledger.add(run.id(), run.timestamp(), run.totals());
-        Invariant.check(
-                open.size() + folded.size() + late.size() + revived.size() == runs.size(),
-                "each run of a counter counts in one way");
-    }
-
-    static int runsPerFold(Limits limits) {
-        return Math.min(RUNS_PER_FOLD, limits.get(Limit.COUNTER_RUNS));
+        for (CounterRun run : folded) ledger.raise(run.id(), run.totals());
     }
 
     /** Returns a counter's entries, without tombstones. */
@@ -127,58 +115,62 @@ public final class CounterState {
 
     /** Returns whether the runs are neither deleted nor expired. */
     boolean isLive() {
-        return base != null && Objects.requireNonNull(base.first()).isLive();
+        return !undeleted.isEmpty()
+                && Objects.requireNonNull(undeleted.getFirst().first()).isLive();
     }
 
     /** Returns a timestamp above that of every run. */
     long nextTimestamp() {
-        return Math.min(
-                CounterRun.MAX_TIMESTAMP,
-                1
-                        + Math.max(
-                                ledger.lastTimestamp(),
-                                open.isEmpty() ? 0 : open.getLast().timestamp()));
+        return Math.min(CounterRun.MAX_TIMESTAMP, 1 + (undeleted.isEmpty() ? 0 : undeleted.getLast().timestamp()));
+    }
+
+    /** Returns whether the counter has lines that a later horizon turns into a sum. */
+    boolean hasLines() {
+        return ledger.hasLines();
+    }
+
+    /** Returns the ids of the runs that count, except those in the sum. */
+    Set<Long> runs() {
+        Set<Long> ids = new TreeSet<>(ledger.runs());
+        for (CounterRun run : open) ids.add(run.id());
+        return ids;
+    }
+
+    /** Returns the step that takes these runs out of the ledger; it is empty if the ledger counts none of them. */
+    Compaction without(LongPredicate isDeleted) {
+        CounterLedger next = new CounterLedger();
+        next.join(ledger);
+        next.delete(isDeleted);
+        CounterRun holder = undeleted.stream().filter(run -> run.ledger() != null).findFirst().orElse(null);
+        return new Compaction(List.of(), next.isSameAs(ledger) ? null : holder, next);
     }
 
     /**
-     * Returns the next step, which is safe only if all live members arrive at the same. Then each has the ledger that replaces the
-     * deleted entries, and none has more of a run that moves to the sum. And a late run was never folded, or they would have deleted it.
+     * Returns the next step, which is safe only if all live members arrive at the same. Then each has the ledger that
+     * replaces the deleted entries.
      *
      * @param isRunning whether the process of an origin is live
-     * @param allLive whether no member is listed as failed
      */
-    Compaction compact(Predicate<Origin> isRunning, boolean allLive, Limits limits) {
-        CounterLedger stored = base == null || base.ledger() == null ? new CounterLedger() : base.ledger();
-        boolean isStored = ledger.isSameAs(stored);
-        List<CounterRun> deleted = new ArrayList<>(revived);
-        if (isStored) deleted.addAll(folded);
-        deleted.remove(base);
-        List<StateKey> deletedKeys = deleted.stream().map(CounterRun::key).toList();
-        List<CounterRun> ended = ended(isRunning);
-        // A failed member may return with later totals, or with a delete of runs but not of their base.
-        boolean folds =
-                allLive ? ended.size() >= runsPerFold(limits) : limits.isReached(Limit.COUNTER_RUNS, ended.size());
-        int maxRuns = limits.get(Limit.COUNTER_RUNS);
-        if (base == null || !folds && late.isEmpty() && (isStored || !allLive && base.ledger() == null))
-            return new Compaction(deletedKeys, null, ledger);
-
+    Compaction compact(Predicate<Origin> isRunning, Checkpoints checkpoints, Limits limits) {
+        // The oldest, so that no two members fold two entries into each other.
+        CounterRun base = undeleted.isEmpty() ? null : undeleted.getFirst();
+        boolean isStored = ledger.isSameAs(base == null || base.ledger() == null ? new CounterLedger() : base.ledger());
+        List<CounterRun> others = new ArrayList<>(folded);
+        others.remove(base);
+        List<StateKey> deleted = Stream.concat(revived.stream(), isStored ? others.stream() : Stream.empty())
+                .map(CounterRun::key)
+                .toList();
         CounterLedger next = new CounterLedger();
         next.join(ledger);
-        if (folds) {
-            List<CounterRun> withEntries = new ArrayList<>(folded);
-            withEntries.remove(base);
-            withEntries.addAll(open);
-            next.beginFold(withEntries, Math.max(2, maxRuns / 4));
-        } else if (!allLive) ended.clear();
-        // A run that has not ended is folded once many later ones are, since it would hold back the watermark.
-        for (CounterRun run : open)
-            if (run.equals(base) || ledger.countAfter(run.timestamp()) >= Math.max(2, maxRuns / 2)) ended.add(run);
-        for (CounterRun run : ended) next.add(run.id(), run.timestamp(), run.totals());
-        for (CounterRun run : late) next.add(run.id(), nextTimestamp(), run.totals());
-        Invariant.check(next.watermark() >= ledger.watermark(), "a counter's watermark never falls");
-        assert !deletedKeys.contains(base.key()) : "a compaction keeps the entry that holds the ledger";
-        if (!late.isEmpty()) CoverageProbe.LATE_COUNTER_RUN.hit();
-        return new Compaction(deletedKeys, base, next);
+        next.sumUp(Horizon.millisOf(checkpoints.horizon().checkpoint()), others);
+        List<CounterRun> ended = ended(isRunning);
+        if (!limits.isReached(Limit.COUNTER_RUNS, ended.size())) ended.clear();
+        if (base == null || ended.isEmpty() && isStored && next.isSameAs(ledger))
+            return new Compaction(deleted, null, ledger);
+        if (open.contains(base)) ended.add(base);
+        for (CounterRun run : ended) next.add(run.id(), Horizon.millisOf(checkpoints.newest()), run.totals());
+        assert !deleted.contains(base.key()) : "a compaction keeps the entry that holds the ledger";
+        return new Compaction(deleted, base, next);
     }
 
     /** Returns the open runs whose process is not live, or has begun another. */

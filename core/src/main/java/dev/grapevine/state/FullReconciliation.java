@@ -80,7 +80,6 @@ final class FullReconciliation {
 
         final Set<StateKey> changed = new TreeSet<>(); // keys that changed before the first request
         final Set<Long> digests = new LinkedHashSet<>(); // of the ids, whenever a comparison began with them
-        RetiredOrigins retired = RetiredOrigins.NONE; // at the first request
         int sentCount;
         long[] missingIds = {}; // ids that the peer listed and this node lacks
 
@@ -250,7 +249,7 @@ final class FullReconciliation {
             endSession(true);
             return;
         }
-        VersionVector peerCompleted = finished.completed().join(store.logs.retiredIn(finished.retired()));
+        VersionVector peerCompleted = finished.completed();
         session.localOnly.addAll(keys(finished.missingIds()));
         List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, peerCompleted);
         if (!arrivedMeanwhile.isEmpty()) CoverageProbe.RECONCILIATION_EXTENDED.hit();
@@ -296,19 +295,14 @@ final class FullReconciliation {
                 peerCompleted.filter(origin -> context.members.accepts(origin)
                         && !origin.equals(context.nodeStateOrigin)
                         && !origin.equals(context.sharedOrigin)),
-                finished.collected().join(store.logs.retiredIn(finished.retired())));
-        store.logs.adoptAges(finished.ages(), context.nowNanos);
-        store.logs.adoptStarts(finished.starts());
-        store.logs.retired = store.logs.retired.merge(finished.retired(), context.limits);
-        store.collectedDeletes.addAll(finished.deletes());
+                finished.collected());
         endSession(hadGap && mayHaveGap());
         rounds.extend(false);
     }
 
     /** Returns whether the peer has collected tombstones of shared entries that this node has not completed. */
     private boolean hasMissedTombstones(Finished finished) {
-        return !store.hasSeen(finished.collected().filter(Origin::shared))
-                || !finished.retired().isCoveredBy(store::isCompleted);
+        return !store.hasSeen(finished.collected().filter(Origin::shared));
     }
 
     private boolean mayHaveGap() {
@@ -342,11 +336,7 @@ final class FullReconciliation {
                 .removeIf(other -> other.getKey().peer().equals(from)
                         && other.getKey().exchange() != fetch.exchange()
                         && other.getValue().completed != null);
-        store.logs.archiveRetired(context.nowNanos);
-        if (session.completed == null) {
-            session.completed = store.logs.vector(log -> log.complete);
-            session.retired = store.logs.retired;
-        }
+        if (session.completed == null) session.completed = store.logs.vector(log -> log.complete);
         List<StateKey> keys = new ArrayList<>(fetch.allOthers() ? Set.of() : session.changed);
         keys.addAll(fetch.keys());
         session.changed.clear();
@@ -417,7 +407,6 @@ final class FullReconciliation {
         }
         session.unsent = null;
         VersionVector collected = store.logs.vector(log -> log.collected);
-        VersionVector ages = store.logs.ages(context.nowNanos);
         outbox.send(
                 key.peer(),
                 new Finished(
@@ -426,10 +415,6 @@ final class FullReconciliation {
                         session.missingIds,
                         completed,
                         collected,
-                        ages,
-                        store.logs.vector(log -> log.startedMillis),
-                        session.retired,
-                        store.collectedDeletes.toArray(),
                         session.digests.stream().mapToLong(Long::longValue).toArray()),
                 true);
         return true;

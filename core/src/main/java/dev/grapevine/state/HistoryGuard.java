@@ -3,148 +3,248 @@ package dev.grapevine.state;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
-import dev.grapevine.internal.Invariant;
-import dev.grapevine.state.RetiredOrigins.Position;
+import dev.grapevine.internal.Backoff;
+import dev.grapevine.state.StateMessage.Handshake;
+import dev.grapevine.state.StateMessage.OriginVersion;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps state that is older than the remembered history ({@link RetiredOrigins}) out of the cluster. Every message carries
- * its sender's position, and one from before the horizon is dropped. A replica that finds itself there sets aside all
- * origins that may have been forgotten, with its progress on them, and fetches the state as a new node does. So it neither
- * revives a value nor deletes one.
+ * Keeps replicas from merging unless each has passed all that the other has forgotten. Clocks only decide when a {@link
+ * Checkpoint} is forgotten, so a wrong one can cause a refusal, but revives nothing.
+ *
+ * <p>Every message has a {@link Stamp}. If that is not enough, the message is dropped, and a {@link Handshake} decides.
+ * Of two sides that cannot merge, one <em>sets its state aside</em> and fetches the other's, as a newcomer does.
  */
 final class HistoryGuard {
-    // The horizon advances no faster, so that many members that end at once do not outdate one that is briefly away.
-    // A choice: 400 steps give it 13 minutes.
-    private static final long NANOS_PER_STEP = 2_000_000_000L;
-    // A choice: time for an application to name its seeds, and for the join.
-    private static final long STARTUP_NANOS = 10_000_000_000L;
-    // Members see a retirement up to log2 N rounds apart; this covers a thousand.
-    private static final int LAG_INTERVALS = 10;
-
     private final ReplicaContext context;
-    private final OriginLogRegistry logs;
+    private final Checkpoints checkpoints;
     private final Outbox outbox;
     private final FullReconciliation reconciliation;
     private final ReplicationWaits waits;
+    private final Consumer<Address> exchange;
     private final Runnable newGeneration;
-    private final int window;
+    // A replica that takes a peer's state holds nothing that was deleted before that peer's checkpoints.
+    private final NavigableSet<Long> inherited = new TreeSet<>();
+    private long resumedMillis;
+    private boolean hasHeardPeer;
+    private boolean isFromDisk;
+    private @Nullable HistoryPoll poll;
+    private @Nullable Lineage awaitsGeneration; // the side to give way to then
+    private long requests; // for the origins of awaited checkpoints
 
-    private @Nullable Position awaitsGeneration; // the position to skip to then
-    private long startedNanos;
-    private long steppedNanos;
-    private long steppedHorizon;
-    private long wantedProgress;
-    private long wantedSinceNanos;
-
+    /** @param exchange begins anti-entropy with a peer */
     HistoryGuard(
             ReplicaContext context,
             Outbox outbox,
             FullReconciliation reconciliation,
             ReplicationWaits waits,
+            Consumer<Address> exchange,
             Runnable newGeneration) {
         this.context = context;
         this.outbox = outbox;
         this.reconciliation = reconciliation;
         this.waits = waits;
+        this.exchange = exchange;
         this.newGeneration = newGeneration;
-        logs = context.store.logs;
-        window = context.limits.get(Limit.RETIRED_ORIGINS);
+        checkpoints = context.store.checkpoints;
     }
 
-    void onStart() {
-        startedNanos = context.nowNanos;
-        steppedNanos = context.nowNanos;
+    /**
+     * Returns when this side was started from its disks, if it has since neither met a member that kept running nor made
+     * a checkpoint; otherwise 0.
+     */
+    long resumedMillis() {
+        return resumedMillis;
     }
 
-    /** Notes a suspend, during which the monotonic clock stood still. */
-    void onClockJumped(long nanos) {
-        startedNanos -= nanos;
+    void onRestored() {
+        checkpoints.update();
+        isFromDisk = !checkpoints.horizon().equals(Horizon.NONE);
+        if (checkpoints.horizon().cluster() != 0) resumedMillis = Math.max(1, context.clock.wallMillis());
+        updateStamp();
     }
 
-    /** Returns whether to handle a message of a peer at this position. */
-    boolean admits(Address from, Position peer, StateMessage message) {
-        Position own = logs.position();
-        boolean isOutdated = peer.count() < own.horizon();
-        if (isOutdated || message instanceof StateMessage.Summary && peer.progress() < own.progress())
-            outbox.sendDigest(from, List.of()); // any message tells it this node's position
-        if (isOutdated) return false;
-        if (own.count() < peer.horizon()) {
-            if (!context.members.livePeers().contains(from)) return false;
-            OriginLog ownLog = logs.get(context.sharedOrigin);
-            if (ownLog != null && mayBeForgotten(ownLog, peer)) {
-                CoverageProbe.OWN_WRITES_SET_ASIDE.hit();
-                awaitsGeneration = peer; // or this process would use its versions again
-                newGeneration.run();
-                return false;
-            }
-            skipTo(peer);
+    /** Returns whether to handle a message with this stamp. */
+    boolean admits(Address from, Stamp stamp) {
+        if (awaitsGeneration != null) return false;
+        if (stamp.cluster() != 0 && checkpoints.horizon().cluster() == 0) setHorizon(new Horizon(stamp.cluster(), 0, 0));
+        if (!canMerge(stamp)) {
+            if (outbox.hasSpareGossipBytes()) outbox.send(from, new Handshake(lineage(), false));
+            return false;
         }
-        logs.retired = logs.retired.withHorizon(peer.horizon(), peer.horizonMillis(), context.limits);
-        if (peer.progress() > logs.position().progress()) catchUp(from, peer);
+        hasHeardPeer = true;
+        if (!stamp.isResumed() && !stamp.equals(Stamp.NONE)) resumedMillis = 0;
         return true;
     }
 
-    private void catchUp(Address from, Position peer) {
-        if (wantedProgress <= logs.position().progress()) {
-            wantedProgress = peer.progress();
-            wantedSinceNanos = context.nowNanos;
+    private boolean canMerge(Stamp stamp) {
+        Horizon own = checkpoints.horizon();
+        if (stamp.equals(Stamp.NONE)) return !own.hasForgotten();
+        if (own.cluster() != 0 && stamp.horizon() == (int) own.id()) return true;
+        for (Checkpoint checkpoint : checkpoints.passed().values())
+            if (stamp.horizon() == (int) checkpoint.id()) {
+                setHorizon(checkpoint.asHorizon());
+                return true;
+            }
+        // The sender has yet to hear of this horizon.
+        return own.hasForgotten()
+                && Stream.concat(Stream.of(own.id()), checkpoints.passed().keySet().stream())
+                        .anyMatch(id -> stamp.newest() == id.intValue() && checkpoints.followsHorizon(id));
+    }
+
+    private Lineage lineage() {
+        Set<Long> passed = new TreeSet<>(inherited);
+        passed.addAll(checkpoints.passed().keySet());
+        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis);
+    }
+
+    void onHandshake(Address from, Handshake handshake) {
+        if (awaitsGeneration != null) return;
+        Lineage own = lineage();
+        Lineage peer = handshake.lineage();
+        if (poll != null) poll.onReply(from, peer, own);
+        if (own.canFollow(peer) || own.canJoin(peer) && !peer.canFollow(own)) {
+            boolean isNew = own.horizon().id() != peer.horizon().id();
+            if (!own.canFollow(peer)) join(peer);
+            else if (isNew) setHorizon(peer.horizon());
+            if (isNew) exchange.accept(from);
+        } else if (!peer.canFollow(own) && !peer.canJoin(own) && context.members.livePeers().contains(from))
+            onConflict(from, own, peer);
+        if (poll != null && poll.isLost(own)) giveWay(poll.rival);
+        if (!handshake.isReply()) outbox.send(from, new Handshake(lineage(), true));
+    }
+
+    private void onConflict(Address from, Lineage own, Lineage peer) {
+        if (peer.horizon().cluster() == 0 || peer.wasStoppedDuring(own)) return;
+        if (own.horizon().cluster() == 0 || own.wasStoppedDuring(peer)) giveWay(peer);
+        else if (poll == null || context.nowNanos >= poll.untilNanos) {
+            poll = new HistoryPoll(from, peer, context);
+            for (Address member : poll.awaited()) outbox.send(member, new Handshake(lineage(), false));
         }
-        if (logs.position().isPartial()
-                || context.nowNanos - startedNanos < STARTUP_NANOS
-                || context.nowNanos - wantedSinceNanos >= LAG_INTERVALS * context.settings.intervalNanos())
-            reconciliation.start(from);
+    }
+
+    private void join(Lineage peer) {
+        resumedMillis = peer.resumedMillis();
+        inherited.clear();
+        inherited.addAll(peer.passed());
+        setHorizon(peer.horizon());
+        poll = null;
+    }
+
+    private void setHorizon(Horizon next) {
+        checkpoints.setHorizon(next);
+        updateStamp();
+    }
+
+    private void giveWay(Lineage peer) {
+        poll = null;
+        OriginLog ownLog = context.store.logs.get(context.sharedOrigin);
+        if (ownLog == null || isKept(ownLog, peer)) setAside(peer);
+        else {
+            CoverageProbe.OWN_WRITES_SET_ASIDE.hit();
+            awaitsGeneration = peer; // or this process would use its versions again
+            newGeneration.run();
+        }
     }
 
     /** Must precede the renumbering of this node's writes. */
     void beforeNewGeneration() {
         if (awaitsGeneration == null) return;
-        skipTo(awaitsGeneration);
+        setAside(awaitsGeneration);
         waits.onSetAside(context.sharedOrigin);
         awaitsGeneration = null;
     }
 
-    private boolean mayBeForgotten(OriginLog log, Position peer) {
-        // A new process is younger than the horizon, whatever the wall clocks say.
-        if (log.origin.equals(context.sharedOrigin) && context.nowNanos - startedNanos < window * NANOS_PER_STEP)
-            return false;
-        return log.origin.shared() && log.startedMillis <= peer.horizonMillis();
+    /** The other side cannot have forgotten a process that started lately, on a side that has not met it since. */
+    private boolean isKept(OriginLog log, Lineage peer) {
+        if (!log.origin.shared()) return true;
+        boolean hasJustStarted = (resumedMillis != 0 || checkpoints.horizon().cluster() == 0)
+                && context.nowNanos < context.settings.maxSeparationNanos();
+        return hasJustStarted
+                && (log.origin.equals(context.sharedOrigin)
+                        || log.startedMillis > Horizon.millisOf(peer.horizon().id()));
     }
 
-    private void skipTo(Position peer) {
-        long missed = peer.count() - logs.position().count();
+    private void setAside(Lineage peer) {
+        String reason = checkpoints.horizon().cluster() == peer.horizon().cluster()
+                ? "this node was apart from the cluster for longer than maxSeparation"
+                : "it belongs to another installation, or to one that began apart more than maxSeparation ago";
         reconciliation.abort();
-        Map<StateKey, Entry> dropped = context.store.forget(log -> mayBeForgotten(log, peer));
-        logs.retired = RetiredOrigins.emptyAt(peer);
+        Map<StateKey, Entry> dropped = context.store.forget(log -> !isKept(log, peer));
+        // These are about the history that ends here, whoever has written them.
+        for (KeyedEntry left : context.store.historyEntries()) {
+            dropped.putIfAbsent(left.key(), left.entry());
+            context.store.remove(context.sharedOrigin, left.key(), null);
+            context.onLocalWrite(context.sharedOrigin);
+        }
+        dropped.entrySet()
+                .removeIf(old -> Checkpoint.isKey(old.getKey())
+                        || !old.getValue().hasValue()
+                        || old.getValue().hasSiblingsOf(context.store.entryOf(old.getKey())));
+        join(peer);
         if (dropped.isEmpty()) return;
         CoverageProbe.STATE_SET_ASIDE.hit();
-        String reason = "this node was away while " + missed + " writers came and went";
         context.publish(new StateEvent.SetAside(dropped, reason, context.nowNanos));
     }
 
+    /** Draws the cluster's id, unless it has one. The replica must have shared entries. */
+    void found() {
+        if (checkpoints.horizon().cluster() == 0)
+            setHorizon(new Horizon(Horizon.newId(checkpoints.horizon().foundedMillis(), context.random), 0, 0));
+    }
+
     /**
-     * Counts new retirements, and advances the horizon. A node that may be apart from the cluster does neither: restarts
-     * behind a partition must not make its state look recent, or that of the cluster old.
+     * Called after every input. The first member draws the id as soon as there is data that another installation could
+     * harm, unless the others may have one already.
      */
-    void update(boolean isTick) {
-        long from = Math.max(logs.position().horizon(), -window); // a history starts with the default window
-        if (logs.position().count() - window <= from) {
-            steppedNanos = context.nowNanos;
-            if (!logs.hasNewRetirements()) return;
+    void update() {
+        checkpoints.update();
+        if (checkpoints.horizon().cluster() == 0) {
+            if (checkpoints.horizon().wallMillis() == 0 && context.store.logs.hasShared())
+                checkpoints.setHorizon(new Horizon(0, 0, Math.max(1, context.clock.wallMillis())));
+            if (context.store.visible.usage.collectionCount() > 0
+                    && !context.isJoining
+                    && context.view.selfIndex() == 0
+                    && context.view.size() >= context.members.minLive()
+                    && (hasHeardPeer || context.view.size() == 1 && !isFromDisk)) found();
         }
-        boolean mayGetSeeds = isTick && context.view.size() == 1 && context.nowNanos - startedNanos < STARTUP_NANOS;
-        if (mayGetSeeds || context.isJoining || context.view.size() < context.members.minLive()) return;
-        logs.recordRetirements(context.clock.wallMillis());
-        long steps = (context.nowNanos - steppedNanos) / NANOS_PER_STEP;
-        if (logs.position().horizon() != steppedHorizon) steps = 0; // a peer has taken them
-        else if (steps == 0) return;
-        long horizon = Math.min(from + steps, logs.position().count() - window);
-        Limit.RETIRED_ORIGINS.crossedIf(horizon > Math.max(0, from));
-        Invariant.check(horizon <= logs.position().count() - window, "the horizon stays a window behind");
-        logs.retired = logs.retired.withHorizon(horizon, 0, context.limits);
-        steppedHorizon = logs.position().horizon();
-        steppedNanos = context.nowNanos;
+        if (resumedMillis != 0
+                && checkpoints.passed().get(checkpoints.newest()) instanceof Checkpoint newest
+                && newest.wallMillis() > resumedMillis) resumedMillis = 0;
+        updateStamp();
+        if (checkpoints.awaited().isEmpty()) requests = 0;
+        else if (!context.timers.isSet(ReplicaContext.Timer.REQUEST_RETIRED))
+            context.schedule(
+                    ReplicaContext.Timer.REQUEST_RETIRED,
+                    context.nowNanos
+                            + Backoff.delay(
+                                    context.settings.intervalNanos(), requests++, context.settings.heartbeatNanos()));
+    }
+
+    private void updateStamp() {
+        Horizon horizon = checkpoints.horizon();
+        if (!inherited.isEmpty()) inherited.headSet(horizon.checkpoint(), true).clear();
+        if (horizon.cluster() != 0) outbox.stamp = Stamp.of(horizon, checkpoints.newest(), resumedMillis != 0);
+    }
+
+    /** Archived origins are in no digest, so a replica that lacks some asks for them. That begins a full reconciliation. */
+    void requestRetired(Address peer) {
+        List<OriginVersion> missing = new ArrayList<>();
+        for (Checkpoint checkpoint : checkpoints.awaited()) {
+            VersionVector retired = checkpoint.retired();
+            for (int i = 0; i < retired.size() && missing.size() < context.limits.get(Limit.ORIGINS_PER_PULL); i++)
+                if (!context.store.isCompleted(retired.origin(i), retired.version(i)))
+                    missing.add(new OriginVersion(
+                            retired.origin(i).hash(), context.store.visibleVersion(retired.origin(i)), 0));
+        }
+        if (!missing.isEmpty() && !reconciliation.isRunning()) outbox.send(peer, new StateMessage.Request(missing));
     }
 }

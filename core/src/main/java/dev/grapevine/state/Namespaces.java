@@ -104,7 +104,9 @@ public final class Namespaces {
 
     /** Visits a key with an empty name for each collection and each node's state, with the consistency of {@link #forEachEntry}. */
     public static void forEachCollection(StateStore store, Consumer<StateKey> action) {
-        store.visible.table.forEachPartition(action);
+        store.visible.table.forEachPartition(key -> {
+            if (!Checkpoint.isKey(key)) action.accept(key);
+        });
     }
 
     /** Returns a sorted copy of a node's state, including tombstones, with the consistency of {@link #forEachEntry}. */

@@ -30,7 +30,9 @@ final class OriginLog {
     long requiredVersion;
     long complete; // every update up to this version is known or was overwritten
     long collected; // highest version whose tombstone was collected here
-    long startedMillis; // the generation of its process; 0 if unknown
+    long checkpointed; // highest version that a passed checkpoint has listed
+    long archived; // highest version with which one lists it as retired
+    long startedMillis; // the generation of its process; 0 unless this one has seen it as a member
     long changedNanos; // when maxVersion last advanced
     boolean ended; // the process has ended and will write no more
 
@@ -80,9 +82,14 @@ final class OriginLog {
         return ended && origin.shared() && slots.isEmpty() && complete == maxVersion;
     }
 
+    /** Returns whether a checkpoint has told all replicas that the log is retired, and that is still so. */
+    boolean isArchived() {
+        return archived > 0 && archived == maxVersion && complete == maxVersion && slots.isEmpty();
+    }
+
     /** Returns whether the log has anything to offer to peers. */
     boolean isActive() {
-        return (maxVersion > 0 || outOfOrderHash != 0) && !isRetired();
+        return (maxVersion > 0 || outOfOrderHash != 0) && !isArchived();
     }
 
     /** Advances {@code maxVersion} to {@code to}. The log has no gaps once it reaches {@code required}. */
@@ -126,7 +133,7 @@ final class OriginLog {
 
     /** Returns this log's contribution to the registry's hash. */
     long digest() {
-        return isRetired() ? 0 : digest(origin.hash(), maxVersion, outOfOrderHash());
+        return isArchived() ? 0 : digest(origin.hash(), maxVersion, outOfOrderHash());
     }
 
     static long digest(long origin, long maxVersion, int outOfOrderHash) {

@@ -9,11 +9,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -23,16 +20,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The logs of all origins, and one hash over them.
  *
- * <p>A shared origin is <em>retired</em> once its process has ended and all its values were overwritten. Its log is
- * then archived: only its progress is kept ({@link RetiredOrigins}), to recognize stale copies that a member brings back after a long outage.
+ * <p>A shared origin is <em>retired</em> once its process has ended and all its values were overwritten. Its empty log
+ * stays, to recognize the stale copies of a member that returns. It is <em>archived</em>, and so left out of all digests,
+ * once a {@link Checkpoint} lists it, and is forgotten with that.
  */
 final class OriginLogRegistry {
-    // By then, all members have pruned the origin from their vectors.
-    private static final long ARCHIVE_DELAY_NANOS = LwwTombstones.CATCH_UP_NANOS;
-
     static final int MAX_BUCKETS = 256;
 
-    RetiredOrigins retired = RetiredOrigins.NONE;
     Interner interner = Interner.NONE; // for the origins
 
     private final long hashSecret;
@@ -49,8 +43,6 @@ final class OriginLogRegistry {
             return tableHash(log.origin.hash());
         }
     };
-    private final Map<Origin, Long> retiredSinceNanos = new HashMap<>(); // never iterated
-    private final Set<Origin> newlyRetired = new LinkedHashSet<>();
     private ToLongFunction<Origin> generationOf = origin -> 0;
     private Predicate<Origin> hasEnded = origin -> false;
     private Consumer<OriginLog> onChanged = log -> {};
@@ -59,6 +51,7 @@ final class OriginLogRegistry {
     private int[] bucketHashes = {}; // MAX_BUCKETS once there are updates
     private int activeCount;
     private long created;
+    private boolean hasShared;
 
     /** Creates an empty registry. The secret protects against hash flooding, and affects no result or order. */
     OriginLogRegistry(long hashSecret, Limits limits) {
@@ -70,11 +63,14 @@ final class OriginLogRegistry {
         return (int) Hash.mix(originHash ^ hashSecret);
     }
 
-    private @Nullable OriginLog current(Origin origin) {
+    /** Returns the log of an origin; null if there is none. */
+    @Nullable
+    OriginLog get(Origin origin) {
         return logs.get(tableHash(origin.hash()), origin);
     }
 
-    private @Nullable OriginLog current(long originHash) {
+    @Nullable
+    OriginLog get(long originHash) {
         return logs.get(tableHash(originHash), originHash);
     }
 
@@ -86,13 +82,12 @@ final class OriginLogRegistry {
 
     /** Returns the log of an origin, created if there is none. */
     OriginLog of(Origin origin) {
-        OriginLog log = current(origin);
+        OriginLog log = get(origin);
         if (log != null) return log;
-        log = get(origin); // reactivates an archived log
-        if (log != null) CoverageProbe.ARCHIVED_ORIGIN_REACTIVATED.hit();
-        if (log == null) log = new OriginLog(interner.intern(origin), maxBufferedRanges);
+        log = new OriginLog(interner.intern(origin), maxBufferedRanges);
         logs.add(tableHash(origin.hash()), log);
         created++;
+        hasShared |= origin.shared();
         log.ended = hasEnded.test(origin);
         log.startedMillis = generationOf.applyAsLong(origin);
         onLogChanged(log);
@@ -109,9 +104,7 @@ final class OriginLogRegistry {
     /** Checks again whether an origin's process has ended. Returns its log if that is news, otherwise null. */
     @Nullable
     OriginLog updateEnded(Origin origin) {
-        OriginLog log = current(origin);
-        if (log == null && !hasEnded.test(origin) && retired.lastVersion(origin.hash()) > 0)
-            of(origin); // the member returned after a long outage
+        OriginLog log = get(origin);
         if (log == null || log.ended == hasEnded.test(origin)) return null;
         log.ended = !log.ended;
         if (!log.ended) log.startedMillis = generationOf.applyAsLong(origin);
@@ -119,81 +112,33 @@ final class OriginLogRegistry {
         return log.ended ? log : null;
     }
 
-    /** Returns the log of an origin, to read only; null if there is none. */
-    @Nullable
-    OriginLog get(Origin origin) {
-        OriginLog log = current(origin);
-        return log == null && origin.shared() ? fromArchive(origin.hash()) : log;
+    /** Returns whether there has been a log of a shared origin. */
+    boolean hasShared() {
+        return hasShared;
     }
 
-    /** Returns the log of an origin, to read only; null if there is none. */
-    @Nullable
-    OriginLog get(long originHash) {
-        OriginLog log = current(originHash);
-        return log == null ? fromArchive(originHash) : log;
+    boolean isCompleted(Origin origin, long version) {
+        return get(origin) instanceof OriginLog log ? log.complete >= version : version <= 0;
     }
 
-    /** Rebuilds a log from the archive; null if it is not there. */
-    private @Nullable OriginLog fromArchive(long originHash) {
-        long version = retired.lastVersion(originHash);
-        if (version == 0) return null;
-        OriginLog log = new OriginLog(Origin.writer(originHash));
-        log.markComplete(version);
-        log.collected = version;
-        log.ended = true;
-        return log;
-    }
-
-    /** Returns whether an origin is archived and complete up to {@code version}. */
-    boolean isArchived(long originHash, long version) {
-        return current(originHash) == null && retired.lastVersion(originHash) >= Math.max(1, version);
-    }
-
-    RetiredOrigins.Position position() {
-        return retired.position();
-    }
-
-    boolean hasNewRetirements() {
-        return !newlyRetired.isEmpty();
-    }
-
-    /** Adds the logs that have retired to {@link #retired}. Only then can they be archived. */
-    void recordRetirements(long epochMillis) {
-        for (Origin origin : newlyRetired) {
-            OriginLog log = current(origin);
-            if (log != null && log.isRetired())
-                retired = retired.with(origin.hash(), log.complete, Math.max(epochMillis, log.startedMillis));
+    /** Notes the versions of a checkpoint that this replica has passed. */
+    void onCheckpoint(VersionVector completed, VersionVector retired) {
+        for (int i = 0; i < completed.size(); i++)
+            if (get(completed.origin(i)) instanceof OriginLog log)
+                log.checkpointed = Math.max(log.checkpointed, completed.version(i));
+        for (int i = 0; i < retired.size(); i++) {
+            if (!(get(retired.origin(i)) instanceof OriginLog log)) continue;
+            log.checkpointed = Math.max(log.checkpointed, retired.version(i));
+            log.archived = Math.max(log.archived, retired.version(i));
+            CoverageProbe.ORIGIN_ARCHIVED.hit();
+            setDigest(log, log.digest());
         }
-        newlyRetired.clear();
     }
 
-    /** Returns the last versions that a peer's history has for the origins of this node's logs. */
-    VersionVector retiredIn(RetiredOrigins history) {
-        return vector(log -> log.origin.shared() ? history.lastVersion(log.origin.hash()) : 0);
-    }
-
-    /** Adopts the {@link OriginLog#startedMillis} that another node knows. */
-    void adoptStarts(VersionVector starts) {
-        for (OriginLog log : all())
-            if (log.startedMillis == 0) log.startedMillis = Math.min(starts.get(log.origin), Origin.MAX_GENERATION);
-    }
-
-    /** Archives the logs that have been retired for a minute. */
-    void archiveRetired(long nowNanos) {
-        archiveRetired(nowNanos, ARCHIVE_DELAY_NANOS);
-    }
-
-    /** Archives the logs that have been retired for {@code delayNanos}. */
-    void archiveRetired(long nowNanos, long delayNanos) {
+    void unarchiveAll() {
         for (OriginLog log : all()) {
-            if (!log.origin.shared()) continue;
-            if (!log.isRetired()) retiredSinceNanos.remove(log.origin);
-            if (!log.isRetired() || retiredSinceNanos.merge(log.origin, nowNanos, Math::min) > nowNanos - delayNanos)
-                continue;
-            if (retired.lastVersion(log.origin.hash()) >= log.complete) {
-                CoverageProbe.ORIGIN_ARCHIVED.hit();
-                drop(log.origin);
-            } else newlyRetired.add(log.origin);
+            log.archived = 0;
+            setDigest(log, log.digest());
         }
     }
 
@@ -203,27 +148,8 @@ final class OriginLogRegistry {
         onDropped.accept(origin);
     }
 
-    /**
-     * Returns how long each log has been retired, in milliseconds. Peers adopt these ages, so that logs are archived on
-     * time.
-     */
-    VersionVector ages(long nowNanos) {
-        return vector(log -> log.isRetired()
-                ? 1 + Math.max(0, nowNanos - retiredSinceNanos.getOrDefault(log.origin, nowNanos)) / 1_000_000
-                : 0);
-    }
-
-    /** Adopts another node's {@link #ages}. */
-    void adoptAges(VersionVector ages, long nowNanos) {
-        for (int i = 0; i < ages.size(); i++) {
-            OriginLog log = current(ages.origin(i));
-            long sinceNanos = nowNanos - Math.min(ages.version(i), ARCHIVE_DELAY_NANOS / 1_000_000) * 1_000_000;
-            if (log != null) retiredSinceNanos.merge(log.origin, sinceNanos, Math::min);
-        }
-    }
-
     boolean hasEnded(Origin origin) {
-        OriginLog log = current(origin);
+        OriginLog log = get(origin);
         return log != null && log.ended;
     }
 
@@ -281,7 +207,6 @@ final class OriginLogRegistry {
     /** Updates the hashes after a log changed. */
     void onLogChanged(OriginLog log) {
         setDigest(log, log.digest());
-        if (log.isRetired()) newlyRetired.add(log.origin);
         onChanged.accept(log);
     }
 
@@ -298,16 +223,15 @@ final class OriginLogRegistry {
     /** Removes a log and returns it; null if there is none. */
     @Nullable
     OriginLog remove(Origin origin) {
-        OriginLog log = current(origin);
+        OriginLog log = get(origin);
         if (log == null) return null;
         logs.remove(tableHash(origin.hash()), logs.find(tableHash(origin.hash()), origin));
 
-        retiredSinceNanos.remove(origin);
         setDigest(log, 0);
         return log;
     }
 
-    /** Returns a version vector over all logs whose {@code version} is above 0, except archived ones. */
+    /** Returns a version vector over all logs whose {@code version} is above 0. */
     VersionVector vector(ToLongFunction<OriginLog> version) {
         Map<Origin, Long> versions = new TreeMap<>();
         logs.forEach(log -> {

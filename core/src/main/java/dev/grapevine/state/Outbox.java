@@ -13,13 +13,12 @@ import java.util.function.Consumer;
 
 /** Sends the messages of replicated state, and charges them to the bandwidth limits. */
 final class Outbox {
-    static final int POSITION_BYTES = 20; // for up to 2^28 retirements
-
     final ByteBudget budget; // everything is charged to it, but only bulk transfers wait for it
     final ByteBudget gossipBudget;
     private final ReplicaContext context;
     private final Consumer<Effect<StateMessage>> effects;
     int datagramBytes;
+    Stamp stamp = Stamp.NONE;
     boolean pullsAwaitBudget;
     boolean pullsHadTurn;
     private long sentBytes;
@@ -58,8 +57,7 @@ final class Outbox {
     }
 
     private StateMessage wrap(Encoded message) {
-        RetiredOrigins.Position position = context.store.logs.position();
-        return position.count() == 0 ? message : new StateMessage.Positioned(position, message);
+        return stamp.equals(Stamp.NONE) ? message : new StateMessage.Stamped(stamp, message);
     }
 
     /** Sends the versions of some origins, so that the peer can request what it lacks. */

@@ -180,11 +180,6 @@ final class ReplicaMembers {
         return index < 0 ? null : get(byWriter.asList().get(index).name);
     }
 
-    /** Returns whether all members are live, so that no unreachable node can hold other state. */
-    boolean allLive() {
-        return live.asList().size() == byName.asList().size();
-    }
-
     /** Returns whether no live member has a name before this one. That member does what only one should do. */
     boolean isFirstLive(String name) {
         return live.lowerBound(member -> member.name().compareTo(name)) == 0;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** The callers that wait for their writes to replicate. They queue by version, so that one cumulative ack completes many. */
 final class ReplicationWaits {
     private static final String SET_ASIDE =
-            "the write was set aside: this node was away for longer than its peers remember";
+            "the write was set aside: this node's state could not be merged with the cluster's";
 
     /** Waits that need other members do not share a queue: a silent member stalls only those that need it. */
     private record Goal(Origin origin, int members) {}

@@ -2,7 +2,6 @@ package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Limit;
-import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Digests;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.StateMessage.Request;
@@ -137,13 +136,7 @@ final class Scuttlebutt {
     /** Requests the updates of the origins that the peer is ahead on. */
     private void request(Address from, List<OriginVersion> versions) {
         List<OriginVersion> requests = new ArrayList<>();
-        List<Segment> archived = new ArrayList<>();
         for (OriginVersion entry : versions) {
-            if (logs.isArchived(entry.origin(), entry.version())) {
-                archived.add(
-                        Segment.collectedNotice(Origin.writer(entry.origin()), entry.version(), Origin.MAX_VERSION));
-                if (entry.outOfOrderHash() == 0) continue; // otherwise the peer may also have a later update
-            }
             OriginLog log = logs.get(entry.origin());
             long local = log == null ? 0 : log.maxVersion;
             if (entry.isSameAs(log) || refuter.refuteIfForged(entry.origin(), entry.version())) continue;
@@ -155,13 +148,11 @@ final class Scuttlebutt {
             outbox.send(from, new Request(requests));
             rounds.extend(false); // the request or its reply may be lost
         }
-        // The peer lists archived origins, so it missed collected tombstones during an outage.
-        if (!archived.isEmpty()) outbox.send(from, new Delta(archived, false));
     }
 
     /**
      * Pushes the updates that this node is ahead on. An origin that is missing from one of the peer's {@code listed}
-     * buckets is unknown to the peer or retired there.
+     * buckets is unknown to the peer or archived there.
      */
     private void push(Address to, List<OriginVersion> versions, int buckets, List<Integer> listed) {
         // A peer in a full reconciliation with this node has just sent what it would be offered.

@@ -92,7 +92,7 @@ final class SizeLimit {
     }
 
     private boolean matters(boolean isControl) {
-        return heldBytes(isControl) >= own.bytes(isControl) / ANNOUNCED_SHARE;
+        return heldBytes(isControl) + (isControl ? usage.historyBytes() : 0) >= own.bytes(isControl) / ANNOUNCED_SHARE;
     }
 
     private boolean isOver(boolean isControl) {

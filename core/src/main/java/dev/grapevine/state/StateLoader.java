@@ -24,8 +24,7 @@ final class StateLoader {
     private final String self;
     private KeyedEntry previous = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
     private boolean intact = true;
-    private RetiredOrigins retired = RetiredOrigins.NONE;
-    private long[] deletes = {};
+    private Horizon horizon = Horizon.NONE;
 
     StateLoader(String self) {
         this.self = self;
@@ -58,10 +57,7 @@ final class StateLoader {
                         StateKey.nodeState(self, StorageCodec.nodeStateName(key)),
                         StorageCodec.nodeState(key[0], value));
             case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
-            case StorageCodec.RETIRED_ORIGINS ->
-                retired = RetiredOrigins.NONE.visitFields(Fields.reader(ByteBuffer.wrap(value)));
-            case StorageCodec.COLLECTED_DELETES ->
-                deletes = CollectedDeletes.visitFields(deletes, Fields.reader(ByteBuffer.wrap(value)));
+            case StorageCodec.HORIZON -> horizon = Horizon.NONE.visitFields(Fields.reader(ByteBuffer.wrap(value)));
             default -> deletions.add(new StorageRecord(key, null));
         }
     }
@@ -99,9 +95,7 @@ final class StateLoader {
     /** Fills an empty store. The node state gets new versions from {@code localOrigin}. */
     void fill(StateStore store, Origin localOrigin) {
         Snapshot shared = snapshot();
-        store.logs.retired = intact ? retired : RetiredOrigins.emptyAt(retired.position());
-        store.collectedDeletes.addAll(deletes);
-        progress.forEach((origin, numbers) -> store.logs.of(origin).startedMillis = numbers[2]);
+        store.checkpoints.setHorizon(horizon);
         shared.fill(store);
         new Snapshot(
                         store.renumberNodeState(localOrigin, new ArrayList<>(nodeState.entrySet())),

@@ -188,10 +188,6 @@ public sealed interface StateMessage extends Encodable {
      * @param missingIds those of the initiator's ids that the sender lacks, if the initiator listed them
      * @param completed the versions that the sender had completed at the first request
      * @param collected how far it has collected tombstones
-     * @param ages of its retired origins, in milliseconds
-     * @param starts when the processes of its shared origins started, in epoch milliseconds
-     * @param retired its history at the first request
-     * @param deletes see {@link CollectedDeletes#toArray}
      * @param digests of the sender's sets of ids that this session has compared, and whose changes it has sent; optional
      */
     record Finished(
@@ -200,10 +196,6 @@ public sealed interface StateMessage extends Encodable {
             long[] missingIds,
             VersionVector completed,
             VersionVector collected,
-            VersionVector ages,
-            VersionVector starts,
-            RetiredOrigins retired,
-            long[] deletes,
             long[] digests)
             implements StateMessage {
         static final int MAX_DIGESTS = 12; // two requests, each with three attempts that may be duplicated
@@ -220,10 +212,6 @@ public sealed interface StateMessage extends Encodable {
                     f.ids(missingIds, Integer.MAX_VALUE),
                     completed.visitFields(f),
                     collected.visitFields(f),
-                    ages.visitFields(f),
-                    starts.visitFields(f),
-                    retired.visitFields(f),
-                    CollectedDeletes.visitFields(deletes, f),
                     f.hasMore(digests.length > 0) ? f.longs(digests, MAX_DIGESTS) : digests);
         }
     }
@@ -237,8 +225,11 @@ public sealed interface StateMessage extends Encodable {
     /** Compares the contents of replicas. */
     record Audit(AuditMessage message) implements StateMessage {}
 
-    /** Wraps every other message of a node whose history has begun; see {@link HistoryGuard}. */
-    record Positioned(RetiredOrigins.Position position, StateMessage message) implements StateMessage {}
+    /** Answers a message whose {@link Stamp} does not show that the two replicas can merge. */
+    record Handshake(Lineage lineage, boolean isReply) implements StateMessage {}
+
+    /** Wraps every other message of a node that knows its cluster's id; see {@link HistoryGuard}. */
+    record Stamped(Stamp stamp, StateMessage message) implements StateMessage {}
 
     /** Maximum number of hashes in a {@link Summary}. */
     int MAX_HASHES = 1 << 12;
@@ -264,10 +255,6 @@ public sealed interface StateMessage extends Encodable {
                         new long[0],
                         VersionVector.EMPTY,
                         VersionVector.EMPTY,
-                        VersionVector.EMPTY,
-                        VersionVector.EMPTY,
-                        RetiredOrigins.NONE,
-                        new long[0],
                         new long[0]),
                 new Pull(1, 0, 0, List.of()),
                 new PullEntries(0, 0),
@@ -275,7 +262,8 @@ public sealed interface StateMessage extends Encodable {
                 new TimeRequest(),
                 new TimeReply(0, false),
                 new Audit(new AuditMessage.Verify(0)),
-                new Positioned(RetiredOrigins.Position.START, new TimeRequest()));
+                new Handshake(new Lineage(Horizon.NONE, List.of(), 0), false),
+                new Stamped(Stamp.NONE, new TimeRequest()));
         private static final List<StateMessage> WRAPPED = ALL.subList(0, ALL.size() - 1);
     }
 
@@ -335,9 +323,10 @@ public sealed interface StateMessage extends Encodable {
             case TimeRequest request -> request;
             case TimeReply(long epochMillis, boolean hasStepped) ->
                 new TimeReply(f.u48(epochMillis), f.flag(hasStepped));
-            case Positioned(RetiredOrigins.Position position, StateMessage message) ->
-                new Positioned(
-                        position.visitFields(f),
+            case Handshake(Lineage lineage, boolean isReply) -> new Handshake(lineage.visitFields(f), f.flag(isReply));
+            case Stamped(Stamp stamp, StateMessage message) ->
+                new Stamped(
+                        stamp.visitFields(f),
                         f.isReading() ? message.visitOneOf(Examples.WRAPPED, f) : message.visitFields(f));
             case Stable(long view, List<OriginVersion> versions) -> new Stable(f.i64(view), versions(versions, f));
             case Audit(AuditMessage inner) -> new Audit(inner.visitFields(f));

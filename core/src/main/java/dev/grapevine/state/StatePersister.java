@@ -1,7 +1,6 @@
 package dev.grapevine.state;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -33,8 +32,7 @@ final class StatePersister {
     private final Set<StateKey> hadDeadline = new HashSet<>(); // changed node state; never iterated
     private final Set<OriginLog> dirtyLogs = new LinkedHashSet<>(); // possibly not persisted yet
     private final List<StorageRecord> pending = new ArrayList<>();
-    private RetiredOrigins.Position storedPosition = RetiredOrigins.Position.START;
-    private int storedDeletesHash = Arrays.hashCode(new long[0]);
+    private Horizon storedHorizon = Horizon.NONE;
 
     StatePersister(StateStore store, String self) {
         this.store = store;
@@ -48,21 +46,8 @@ final class StatePersister {
         pending.add(new StorageRecord(StorageCodec.key(origin), null));
     }
 
-    /** Persists the collected deletes, which change too often to do so each time. */
-    void onHeartbeat() {
-        int hash = Arrays.hashCode(store.collectedDeletes.toArray());
-        if (hash != storedDeletesHash) pending.add(collectedDeletes());
-        storedDeletesHash = hash;
-    }
-
-    private StorageRecord collectedDeletes() {
-        return StorageCodec.singleton(
-                StorageCodec.COLLECTED_DELETES,
-                out -> CollectedDeletes.visitFields(store.collectedDeletes.toArray(), out));
-    }
-
-    private StorageRecord retiredOrigins() {
-        return StorageCodec.singleton(StorageCodec.RETIRED_ORIGINS, store.logs.retired::visitFields);
+    private StorageRecord horizon() {
+        return StorageCodec.singleton(StorageCodec.HORIZON, store.checkpoints.horizon()::visitFields);
     }
 
     void onReplaced(StateKey key, Entry before, Entry after) {
@@ -78,7 +63,7 @@ final class StatePersister {
 
     /** Records what was loaded from disk, so that it is not written again. */
     void onRestored(StateLoader loader) {
-        if (loader.isIntact()) storedPosition = store.logs.position();
+        storedHorizon = store.checkpoints.horizon();
         pending.addAll(loader.deletions());
         for (Origin origin : loader.origins()) {
             OriginLog log = store.logs.of(origin);
@@ -115,17 +100,14 @@ final class StatePersister {
             return true;
         });
         changed.clear();
-        // The horizon alone needs no write: the disk then has an earlier one, with all that it needs.
-        RetiredOrigins.Position position = store.logs.position();
-        if (position.count() != storedPosition.count() || position.progress() != storedPosition.progress())
-            records.add(retiredOrigins());
-        storedPosition = position;
+        if (!storedHorizon.equals(store.checkpoints.horizon())) records.add(horizon());
+        storedHorizon = store.checkpoints.horizon();
         return records.isEmpty() ? null : new StateEvent.Persist(records);
     }
 
     /** Returns a full snapshot of the records. Another thread may consume the stream, which does the encoding. */
     Stream<StorageRecord> snapshot() {
-        List<StorageRecord> others = new ArrayList<>(List.of(retiredOrigins(), collectedDeletes()));
+        List<StorageRecord> others = new ArrayList<>(List.of(horizon()));
 
         for (OriginLog log : store.logs.all())
             if (log.origin.shared() && log.complete > 0)

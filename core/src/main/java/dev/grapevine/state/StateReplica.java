@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateReplica implements Protocol<StateMessage, StateCommand>, Drainable {
 
-    private static final long HISTORY_SOURCE = 0; // of a sync range; no origin has this hash
+    private static final long LOST_UPDATE_NANOS = 600_000_000_000L; // the bound of the guarantee members-converge
 
     private final ReplicaContext context;
     private final StateStore store;
@@ -76,12 +76,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final SizeLimit limit;
     private final Quotas quotas;
     private final ChangePublisher changes;
-    private final LwwTombstones lwwTombstones;
+    private final LwwDeletes lwwDeletes;
     private final RestartGrace restartGrace;
     private final Expiry expiry;
     private final MajorityClock majorityClock;
     private final HistoryGuard history;
     private final Audits audits;
+    private final Checkpointer checkpointer;
     // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
     private final Map<OriginLog, Long> stuckSinceNanos = new LinkedHashMap<>();
     private @Nullable StateLoader loader; // until the last batch has arrived
@@ -138,11 +139,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         sets = new SetCompactor(context);
         writes = new WriteQueue(context, followers, spreader, counterWriter, quotas, effect -> effects.add(effect));
         changes = new ChangePublisher(context);
-        lwwTombstones = new LwwTombstones(context);
+        lwwDeletes = new LwwDeletes(context);
         restartGrace = new RestartGrace(context);
         majorityClock = new MajorityClock(context, outbox);
         expiry = new Expiry(context, majorityClock);
-        history = new HistoryGuard(context, outbox, reconciliation, waits, newGeneration);
+        history = new HistoryGuard(context, outbox, reconciliation, waits, scuttlebutt::begin, newGeneration);
+        checkpointer = new Checkpointer(context, history, lwwDeletes, majorityClock, limit);
         audits = new Audits(context, outbox, rounds, limit, this::complete);
         store.listener = this::onReplaced;
     }
@@ -162,9 +164,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void onReplaced(StateKey key, Entry before, Entry after) {
         reconciliation.onReplaced(key, before);
-        lwwTombstones.onReplaced(key, before, after);
+        lwwDeletes.onReplaced(key, after);
         limit.onReplaced(key, after);
         sets.onReplaced(key, after);
+        if (CounterDeletes.counterOf(key) instanceof String namespace) counters.onDeleted(namespace);
         if (Namespaces.isCounter(key.namespace())) {
             counterWriter.onReplaced(key, after);
             counters.onReplaced(key, before, after);
@@ -180,8 +183,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             Input<StateMessage, StateCommand> input, ProtocolContext node, List<Effect<StateMessage>> effects) {
         this.effects = effects;
         context.begin(node);
-        outbox.datagramBytes =
-                node.maxDatagramBytes() - (store.logs.position().count() == 0 ? 0 : Outbox.POSITION_BYTES);
+        outbox.datagramBytes = node.maxDatagramBytes() - Stamp.BYTES;
         context.clock.wallClock(node.epochMillis());
         store.visible.deadlines.setTime(context.clock.wallMillis(), context.nowNanos);
         context.isJoining = node.isJoining();
@@ -193,11 +195,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         long logsBefore = store.logs.hash();
         refreshMembers(input, node);
         switch (input) {
-            case Input.Received(Address from, StateMessage.Positioned(var position, StateMessage message)) ->
-                onMessage(from, position, message);
-            case Input.Received(Address from, StateMessage message) ->
-                onMessage(from, RetiredOrigins.Position.START, message);
-            case Input.ClockJumped(long nanos) -> history.onClockJumped(nanos);
+            case Input.Received(Address from, StateMessage.Stamped(Stamp stamp, StateMessage message)) ->
+                onMessage(from, stamp, message);
+            case Input.Received(Address from, StateMessage message) -> onMessage(from, Stamp.NONE, message);
             case Input.CommandReceived(long id, StateCommand command) -> {
                 try {
                     onCommand(id, command);
@@ -218,9 +218,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         limit.announce();
         sets.compact();
         if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
+        history.update();
+        checkpointer.schedule();
+        counters.update();
         if (!context.written.isEmpty()) spreadWrites(node);
-        if (!(input instanceof Input.CommandReceived(long id, StateCommand.Restore restore)))
-            history.update(input instanceof Input.Tick);
         pulls.serve();
         reconciliation.respond();
         if (store.logs.hash() != logsBefore) watches.onAdvanced();
@@ -280,9 +281,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         }
     }
 
-    private void onMessage(Address from, RetiredOrigins.Position position, StateMessage message) {
-        if (!history.admits(from, position, message)) return;
+    private void onMessage(Address from, Stamp stamp, StateMessage message) {
+        if (!(message instanceof StateMessage.Handshake) && !history.admits(from, stamp)) return;
         switch (message) {
+            case StateMessage.Handshake handshake -> history.onHandshake(from, handshake);
             case Summary summary -> scuttlebutt.onMessage(from, summary);
             case Offer offer -> puller.onOffer(from, offer);
             case Pull pull -> {
@@ -304,8 +306,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
             case StateMessage.TimeRequest() -> majorityClock.onRequest(from);
             case StateMessage.TimeReply reply -> majorityClock.onReply(from, reply);
-            case StateMessage.Positioned nested -> throw new IllegalArgumentException("message is wrapped twice");
             case StateMessage.Audit(AuditMessage audit) -> audits.onMessage(from, audit);
+            case StateMessage.Stamped nested -> throw new IllegalArgumentException("message is wrapped twice");
             case Encoded encoded -> throw new IllegalArgumentException("message was not decoded");
         }
     }
@@ -319,13 +321,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         activeLoader.add(batch.items(), batch.intact());
         if (batch.more()) return;
         // All of it is already persisted.
-        store.listener = lwwTombstones::onReplaced;
+        store.listener = (key, before, after) -> lwwDeletes.onReplaced(key, after);
         activeLoader.fill(store, context.nodeStateOrigin);
         store.listener = this::onReplaced;
         if (persister != null) persister.onRestored(activeLoader);
         expiry.onRestored();
         counters.onRestored();
-        store.logs.archiveRetired(context.nowNanos, 0); // the process may not run long enough to do it later
+        history.onRestored();
         stability.prune();
         if (digest() != 0) rounds.extend(false);
     }
@@ -352,10 +354,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 }
                 case HEARTBEAT -> {
                     if (store.logs.created() != checkedLogs) checkAllOrigins();
-                    store.logs.archiveRetired(context.nowNanos);
                     reconcileIfStuck();
                     pulls.trim();
-                    if (persister != null) persister.onHeartbeat();
+                    if (lwwDeletes.removeFromNodeState()) context.schedule(Timer.EXPIRE_NODE_STATE, context.nowNanos);
                     quotas.forgetOldRejections();
                     audits.onHeartbeat();
                     if (rounds.isIdle() && digest() != 0) exchange();
@@ -369,7 +370,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 case COLLECT -> stability.check();
                 case COMPACT -> counters.check();
 
-                case EXPIRE_LWW_TOMBSTONES -> lwwTombstones.expire();
+                case CHECKPOINT -> checkpointer.check();
+                case REQUEST_RETIRED -> {
+                    if (rounds.randomPeer() instanceof Address peer) history.requestRetired(peer);
+                }
+                case EXPIRE_NODE_STATE -> {
+                    if (lwwDeletes.removeFromNodeState()) context.schedule(due, context.nowNanos);
+                }
                 case SERVE, WATCH, ADMIT, EXPIRE, EXPIRE_VALUES -> {} // every input looks at these
             }
         }
@@ -396,7 +403,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         for (OriginLog log : stuck) stuckSinceNanos.putIfAbsent(log, context.nowNanos);
         for (OriginLog log : stuck) {
             long sinceNanos = Math.max(log.changedNanos, stuckSinceNanos.getOrDefault(log, context.nowNanos));
-            if (log.ended && lwwTombstones.isGraceOver(sinceNanos)) {
+            if (log.ended && !context.isJoining && context.members.unreachable().isEmpty() && context.nowNanos - sinceNanos >= LOST_UPDATE_NANOS) {
                 log.markComplete(Math.max(log.lastVersion(), log.requiredVersion));
                 store.logs.onLogChanged(log);
                 rounds.extend(false);
@@ -422,7 +429,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             store.visible.table.interner = node.interner();
             store.logs.interner = node.interner();
             context.members.interner = node.interner();
-            history.onStart();
             updateMembers(MemberSnapshot.EMPTY, node.self());
             checkAllOrigins();
         }
@@ -459,7 +465,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         rounds.onMembersChanged();
         counterWriter.onMembersChanged();
         limit.updateLowest();
-        lwwTombstones.onMembersChanged();
         if (context.members.liveHash() != context.view.hash()) updateView();
         stability.prune();
     }
@@ -548,6 +553,19 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         return writes.credit(key);
     }
 
+    /** Returns for how long members can have been apart at this time, and still merge. Thread-safe. */
+    public long maxSeparationMillis(long epochMillis) {
+        Horizon horizon = store.checkpoints.horizon();
+        long millis = context.settings.maxSeparationNanos() / 1_000_000;
+        return horizon.hasForgotten() ? Math.clamp(epochMillis - horizon.wallMillis(), 0, millis) : millis;
+    }
+
+    /** Returns whether {@link #maxSeparationMillis} is less than the setting for lack of memory. Thread-safe. */
+    public boolean isHistoryShortened(long epochMillis) {
+        return checkpointer.isShortOfMemory()
+                && maxSeparationMillis(epochMillis) < context.settings.maxSeparationNanos() / 1_000_000;
+    }
+
     /** Returns the usage and the quotas. Thread-safe. */
     public Quotas quotas() {
         return quotas;
@@ -592,7 +610,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     /**
-     * Each range is one complete version, a {@link PartialRange}, or the progress of the history. The node state of failed
+     * Each range is one complete version, a {@link PartialRange}, or a checkpoint. The node state of failed
      * members is left out, because a newcomer that does not list one of them can never take it.
      */
     @Override
@@ -600,30 +618,29 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         List<SequenceRange> ranges = rangesOf(log -> !context.members.isOfFailedMember(log.origin));
         for (OriginLog log : store.logs.all())
             if (log.origin.shared() && log.outOfOrderHash() != 0) ranges.add(PartialRange.of(log));
-        long progress = store.logs.position().progress();
-        if (progress > 0) ranges.add(new SequenceRange(HISTORY_SOURCE, progress, progress));
+        for (long head : store.checkpoints.heads()) ranges.add(new SequenceRange(head, 1, 1));
         return ranges;
     }
 
     private List<SequenceRange> rangesOf(Predicate<OriginLog> selected) {
         List<SequenceRange> ranges = new ArrayList<>();
         for (OriginLog log : store.logs.all())
-            if (selected.test(log) && log.complete > 0 && !log.isRetired())
+            if (selected.test(log) && log.complete > 0 && !log.isArchived())
                 ranges.add(new SequenceRange(log.origin.hash(), log.complete, log.complete));
         return ranges;
     }
 
     @Override
     public boolean contains(SequenceRange range) {
-        if (range.source() == HISTORY_SOURCE) return store.logs.position().progress() >= range.last();
+        if (store.checkpoints.hasPassed(range.source())) return true;
 
         OriginLog log = store.logs.get(range.source());
         return log == null ? PartialRange.isContainedIn(store.logs, range) : log.complete >= range.last();
     }
 
-    /** Returns whether this node will not fetch a peer's range: it has archived the origin, or that is no member's. */
+    /** Returns whether this node will not fetch a peer's range: it is the node state of no member. */
     public boolean ignores(SequenceRange range) {
-        return store.logs.isArchived(range.source(), range.last()) || rounds.isIgnored(range.source());
+        return rounds.isIgnored(range.source());
     }
 
     /** Returns whether there is nothing to wait for of a peer's range. */
@@ -674,7 +691,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     /** Returns a digest that is equal on nodes with the same updates; 0 for none. */
     int digest() {
-        return OriginLogRegistry.fold(store.logs.hash() + store.logs.position().progress());
+        return OriginLogRegistry.fold(store.logs.hash() + store.checkpoints.horizon().id());
     }
 
     /** Returns the origin of this node's node state. */

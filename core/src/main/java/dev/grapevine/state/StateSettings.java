@@ -9,11 +9,18 @@ import dev.grapevine.core.Limits;
  * @param heartbeatNanos between exchanges when idle, {@code >= intervalNanos}
  * @param bytesPerSecond average bandwidth limit, {@code >= 1024}; {@link #UNLIMITED} for none
  * @param maxBytes the memory for application data; see {@link SizeLimit}
+ * @param maxSeparationNanos for how long deletes and ended processes are remembered, {@code >= MIN_SEPARATION_NANOS}
  */
 public record StateSettings(
-        long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes, Limits limits) {
+        long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes, long maxSeparationNanos, Limits limits) {
     /** The {@link #bytesPerSecond} with which only the network and the receivers set the pace. */
     public static final long UNLIMITED = Long.MAX_VALUE;
+
+    /** Four days, which cover a long weekend. */
+    public static final long DEFAULT_SEPARATION_NANOS = 4 * 86_400_000_000_000L;
+
+    /** Members that are connected need this long to catch up with each other, so nothing is forgotten sooner. */
+    public static final long MIN_SEPARATION_NANOS = 10_000_000_000L;
 
     static final long MAX_BYTES = 256L << 20;
 
@@ -25,6 +32,7 @@ public record StateSettings(
         check(bytesPerSecond >= 1024, "bytesPerSecond must be at least 1024: " + bytesPerSecond);
 
         check(maxBytes > 0, "maxBytes must be positive: " + maxBytes);
+        check(maxSeparationNanos >= MIN_SEPARATION_NANOS, "maxSeparation must be at least 10 s: " + maxSeparationNanos);
     }
 
     private static void check(boolean valid, String message) {
@@ -33,7 +41,7 @@ public record StateSettings(
 
     /** Creates settings with the default limits. */
     public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes) {
-        this(intervalNanos, heartbeatNanos, bytesPerSecond, maxBytes, Limits.DEFAULT);
+        this(intervalNanos, heartbeatNanos, bytesPerSecond, maxBytes, DEFAULT_SEPARATION_NANOS, Limits.DEFAULT);
     }
 
     /** Creates settings for up to 256 MiB. */
@@ -43,7 +51,12 @@ public record StateSettings(
 
     /** Returns a copy with different {@link #limits}. */
     public StateSettings withLimits(Limits shrunk) {
-        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, maxBytes, shrunk);
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, maxBytes, maxSeparationNanos, shrunk);
+    }
+
+    /** Returns a copy with a different {@link #maxSeparationNanos}. */
+    public StateSettings withMaxSeparationNanos(long nanos) {
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, maxBytes, nanos, limits);
     }
 
     /**
@@ -51,7 +64,7 @@ public record StateSettings(
      */
     public StateSettings limitedTo(long bufferBytes) {
         long bytes = Math.min(maxBytes, 4 * bufferBytes);
-        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, bytes, limits);
+        return new StateSettings(intervalNanos, heartbeatNanos, bytesPerSecond, bytes, maxSeparationNanos, limits);
     }
 
     /**

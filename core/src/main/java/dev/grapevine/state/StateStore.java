@@ -51,7 +51,7 @@ public final class StateStore {
     final OriginLogRegistry logs;
     final TombstoneCollector collector;
     final SiblingLimit siblingLimit = new SiblingLimit();
-    final CollectedDeletes collectedDeletes;
+    final Checkpoints checkpoints;
     Listener listener = (key, before, after) -> {};
     private final TreeSet<StateKey> deletesToRepeat =
             new TreeSet<>(); // keys whose version vector lacks the write that replaced a value
@@ -76,10 +76,10 @@ public final class StateStore {
 
     StateStore(int spareOrigins, long hashSecret, Limits limits) {
         maxUnindexed = limits.get(Limit.UNINDEXED_ENTRIES);
-        collectedDeletes = new CollectedDeletes(limits);
         visible = new VisibleEntries(hashSecret);
         ids = new IdMap(hashSecret);
         logs = new OriginLogRegistry(hashSecret, limits);
+        checkpoints = new Checkpoints(logs);
         collector = new TombstoneCollector(this, spareOrigins, limits);
     }
 
@@ -113,7 +113,7 @@ public final class StateStore {
 
     /** Visits all visible entries, including tombstones, in an order that depends only on the store's history. */
     public void forEach(BiConsumer<StateKey, Entry> action) {
-        visible.table.forEach(namespace -> true, action);
+        visible.table.forEach(namespace -> !namespace.equals(Checkpoint.NAMESPACE), action);
     }
 
     /** Returns the number of keys with a value. */
@@ -200,6 +200,7 @@ public final class StateStore {
     /** Names the first few keys that an origin wrote after version {@code from}, and counts the rest. */
     String describeKeysAfter(OriginLog log, long from) {
         List<String> shown = keysAfter(log, from, MAX_DESCRIBED_KEYS).stream()
+                .filter(key -> !Checkpoint.isKey(key))
                 .map(key -> key.namespace().substring(1) + "/" + key.name()) // without the type prefix
                 .toList();
         if (shown.isEmpty()) return "deletes";
@@ -214,7 +215,7 @@ public final class StateStore {
     /** Returns the timestamp of the last write or delete of a key in an LWW map, if that is at least this one; otherwise 0. */
     public long lastWriteSince(StateKey key, long timestamp) {
         Entry entry = entryOf(key);
-        if (entry.isTombstone()) return collectedDeletes.since(key, timestamp);
+        if (entry.isTombstone()) return checkpoints.deletedSince(key, timestamp);
         return entry.latest().timestamp() >= timestamp ? entry.latest().timestamp() : 0;
     }
 
@@ -240,7 +241,7 @@ public final class StateStore {
                     : Math.max(
                             timestamp,
                             entry.isTombstone()
-                                    ? collectedDeletes.since(key, timestamp) + 1
+                                    ? checkpoints.deletedSince(key, timestamp) + 1
                                     : entry.latest().nextTimestamp());
             return entry.afterWrite(
                     context == null ? entry.context() : context,
@@ -411,7 +412,7 @@ public final class StateStore {
     private boolean losesToCollectedDelete(StateKey key, Entry entry) {
         return !entry.isTombstone()
                 && Namespaces.isLww(key)
-                && collectedDeletes.since(key, entry.latest().nextTimestamp()) != 0;
+                && checkpoints.deletedSince(key, entry.latest().nextTimestamp()) != 0;
     }
 
     /** Replaces a key's entry. */
@@ -438,6 +439,7 @@ public final class StateStore {
         visible.put(rowId, key, before.isAbsent() ? visible.table.entry(rowId) : before, after); // it may be inherited
         if (!hasIds && Limit.UNINDEXED_ENTRIES.crossedIf(size() + tombstones() > maxUnindexed)) indexIds();
 
+        checkpoints.onReplaced(key, before, after);
         listener.onReplaced(key, before, after);
     }
 
@@ -453,7 +455,7 @@ public final class StateStore {
     void indexIds() {
         if (hasIds) return;
         hasIds = true;
-        forEach((key, entry) -> {
+        visible.table.forEach(namespace -> true, (key, entry) -> {
             if (!visible.isInherited(key)) ids.put(entry.id(key), visible.table.reserve(key));
         });
     }
@@ -487,6 +489,7 @@ public final class StateStore {
         replaceId(rowId, key, before, after);
         collector.onChanged(key, after);
 
+        checkpoints.onReplaced(key, before, after);
         listener.onReplaced(key, before, after);
     }
 
@@ -523,6 +526,15 @@ public final class StateStore {
             }
         for (OriginLog log : forgotten) logs.drop(log.origin);
         return dropped;
+    }
+
+    /** Returns the checkpoints, and the entries of counters that have a ledger. */
+    List<KeyedEntry> historyEntries() {
+        List<KeyedEntry> found = new ArrayList<>();
+        visible.table.forEach(namespace -> true, (key, entry) -> {
+            if (StateUsage.historyBytes(key, entry) > 0) found.add(new KeyedEntry(key, entry));
+        });
+        return found;
     }
 
     // ---- full reconciliation ----

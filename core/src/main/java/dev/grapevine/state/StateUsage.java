@@ -13,6 +13,7 @@ final class StateUsage {
     static final int COLLECTION_BYTES = 256;
 
     private static final int VALUE_OVERHEAD_BYTES = 128; // versions and indexes
+    private static final int CHECKPOINT_BYTES = 512; // its entry, and its decoded form
     private static final int DEADLINE_BYTES = 160;
     private static final int LARGE_BYTES = 256 << 10;
 
@@ -23,6 +24,7 @@ final class StateUsage {
     private volatile long controlBytes;
     private volatile long expiredDataBytes;
     private volatile long expiredControlBytes;
+    private long historyBytes;
 
     StateUsage(EntryTable table) {
         this.table = table;
@@ -45,12 +47,31 @@ final class StateUsage {
         for (int i = 0; i < entry.siblings().size(); i++) {
             Sibling sibling = entry.siblings().get(i);
             if (sibling.isExpired() && !countsExpired) continue;
+            if (isHistory(key, sibling)) continue;
             // A counter's run gets a second sibling with its second change, which no quota should reject.
-            bytes += i > 0 && Namespaces.isCounter(key.namespace())
+            bytes += bytes > 0 && Namespaces.isCounter(key.namespace())
                     ? sibling.value().size()
                     : bytes(key, sibling);
         }
         return bytes;
+    }
+
+    private static boolean isHistory(StateKey key, Sibling sibling) {
+        return Checkpoint.isKey(key) || Namespaces.isCounter(key.namespace()) && CounterRun.isLedger(sibling);
+    }
+
+    /** Returns the size of the values that shrink when checkpoints are forgotten. They count against no quota. */
+    static long historyBytes(StateKey key, Entry entry) {
+        long bytes = 0;
+        for (int i = 0; i < entry.siblings().size(); i++)
+            if (isHistory(key, entry.siblings().get(i)))
+                bytes += entry.siblings().get(i).value().size() + (Checkpoint.isKey(key) ? CHECKPOINT_BYTES : 0);
+        return bytes;
+    }
+
+    /** Only for the machine's thread. */
+    long historyBytes() {
+        return historyBytes;
     }
 
     /** Returns the one key that stands for all those which are counted together with this one. */
@@ -59,6 +80,7 @@ final class StateUsage {
     }
 
     void onReplaced(long rowId, StateKey key, Entry before, Entry after) {
+        historyBytes += historyBytes(key, after) - historyBytes(key, before);
         long growth = bytes(key, after, false) - bytes(key, before, false);
         if (before.hasDeadline() || after.hasDeadline())
             addExpired(Namespaces.isControl(key), bytes(key, after) - bytes(key, before) - growth);

@@ -16,10 +16,9 @@ import java.util.function.Consumer;
  *     common case of one write has a compact form: a zero, the 8-byte origin, version, timestamp and value.
  * <li>{@code f}: a key of this node's node state, followed by its name in UTF-8. The value is stored as is.
  * <li>{@code t}: the same for a value with a deadline, whose 8 bytes precede it. A name has one of the two records.
- * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has three numbers: updates
- *     are complete up to the first, and tombstones were collected up to the second. The third
- *     is when the process started.
- * <li>{@code r} and {@code d}: {@link RetiredOrigins} and {@link CollectedDeletes}, in wire format.
+ * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has two numbers: updates
+ *     are complete up to the first, and tombstones were collected up to the second.
+ * <li>{@code h}: the {@link Horizon}, in wire format.
  * </ul>
  *
  * <p>A later release may add types, and append fields to the values that do not end with the application's bytes.
@@ -29,8 +28,7 @@ final class StorageCodec {
     static final byte NODE_STATE = 'f';
     static final byte EXPIRING_NODE_STATE = 't';
     static final byte PROGRESS = 'p';
-    static final byte RETIRED_ORIGINS = 'r';
-    static final byte COLLECTED_DELETES = 'd';
+    static final byte HORIZON = 'h';
 
     private StorageCodec() {}
 
@@ -87,18 +85,14 @@ final class StorageCodec {
 
     static byte[] progress(OriginLog log) {
         Fields out = Fields.growingWriter();
-        for (long version : new long[] {log.complete, log.collected, log.startedMillis})
+        for (long version : new long[] {log.complete, log.collected})
             out.varint(version, 0, Origin.MAX_VERSION);
         return out.toByteArray();
     }
 
     static long[] progress(byte[] value) {
         Fields in = Fields.reader(ByteBuffer.wrap(value));
-        return new long[] {
-            in.varint(0L, 0, Origin.MAX_VERSION),
-            in.varint(0L, 0, Origin.MAX_VERSION),
-            in.varint(0L, 0, Origin.MAX_GENERATION)
-        };
+        return new long[] {in.varint(0L, 0, Origin.MAX_VERSION), in.varint(0L, 0, Origin.MAX_VERSION)};
     }
 
     /** Returns the only record of a type. */

@@ -10,7 +10,7 @@ public final class Value implements Recordable {
     /** Maximum size in bytes of a value that is written. */
     public static final int MAX_BYTES = 4 << 20;
 
-    /** A delete in an LWW map, where it needs a timestamp to win against older writes ({@link LwwTombstones}). */
+    /** A delete in an LWW map, where it needs a timestamp to win against older writes ({@link LwwDeletes}). */
     static final Value DELETED = new Value(new byte[0], true);
 
     private final byte[] bytes;

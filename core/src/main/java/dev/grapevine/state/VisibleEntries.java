@@ -65,6 +65,7 @@ final class VisibleEntries {
         usage.onReplaced(rowId, key, before, after);
         if (after.isAbsent()) table.remove(rowId, key);
         else table.set(rowId, key, after);
+        if (Checkpoint.isKey(key)) return;
         if (before.hasValue() != after.hasValue() && !SizeLimit.isAnnouncement(key))
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
         if (before.hasSiblingsOf(after)

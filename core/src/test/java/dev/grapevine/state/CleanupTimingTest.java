@@ -1,16 +1,13 @@
 package dev.grapevine.state;
 
 import static dev.grapevine.state.DrivenReplica.INTERVAL;
-import static dev.grapevine.state.DrivenReplica.REMOTE;
 import static dev.grapevine.state.StateCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.swim.Members;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,29 +34,6 @@ class CleanupTimingTest {
         members.onLiveCount(7, false, 61 * SECOND);
         members.onLiveCount(3, false, 65 * SECOND);
         assertThat(members.nextMinLive(7, 65 * SECOND)).isEqualTo(2);
-    }
-
-    @Test
-    void anOldDeleteDoesNotWaitAgainOnANewMember() {
-        node.runFor(3_600 * SECOND);
-        StateKey key = StateKey.shared(Namespaces.lwwMap("m"), "k");
-        var delete = new Segment.Item(1, key, Entry.ofSingleWrite(new Sibling(REMOTE, 1, 1, Value.DELETED)));
-        node.receive(1, new Delta(List.of(new Segment(REMOTE, 0, 1, 0, 0, List.of(delete))), false));
-        assertThat(node.replica.store().tombstones()).isZero();
-        node.runFor(61 * SECOND);
-        assertThat(node.replica.store().tombstones()).isOne();
-    }
-
-    @Test
-    void aLoneProcessCountsNoRetirementWhileItMayStillGetSeeds() {
-        node.setPeers();
-        OriginLogRegistry logs = node.replica.store().logs;
-        logs.of(REMOTE).markComplete(1);
-        node.handle(new Input.Tick<>());
-        assertThat(logs.position().count()).isZero();
-        node.runFor(10 * SECOND);
-        node.handle(new Input.Tick<>());
-        assertThat(logs.position().count()).isOne();
     }
 
     @Test

@@ -78,7 +78,7 @@ class ConcurrentReadsIT {
                             0);
                     CounterState.Compaction step = CounterState.of(CounterState.entries(store, "chits"))
                             .getFirst()
-                            .compact(origin -> false, true, Limits.DEFAULT);
+                            .compact(origin -> false, store.checkpoints, Limits.DEFAULT);
                     step.deleted().forEach(this::drop);
                     CounterRun base = step.base();
                     if (base != null) base.write(store, WRITER, CounterRun.valueOf(step.ledger()));

@@ -37,8 +37,8 @@ class CounterScopeTest {
     @Test
     @Tag("slow")
     void eachChangeCountsOnceUntilItIsDeleted() {
-        World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.COUNTER_RUNS, 2))), 0);
-        // Three folds, so that the next one also moves runs to the sum.
+        World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.COUNTER_RUNS, 2)), 120 * SECOND), 0);
+        // Three folds, of which the first is old enough to become the sum.
         for (int round = 0; round < 4; round++) {
             for (int node : ALL) past.replicas.restart(node);
             past.replicas.net.run(20 * SECOND);
@@ -85,7 +85,7 @@ class CounterScopeTest {
             replicas.checkAlways(this::countsNothingTwice);
             add(2); // so that its next change goes to a run that the others know
             scope.runUntil(arrival -> arrival.to() == 0 // the first reply to its proposal
-                    && arrival.message().get() instanceof StateMessage.Positioned(var at, StateMessage.Watch ack));
+                    && arrival.message().get() instanceof StateMessage.Stamped(var at, StateMessage.Watch ack));
             scope.allow("adds", this::add, 0, 2);
             scope.allow("deletes the counter", this::delete, 0, 2);
             scope.allow("restarts", replicas::restart, 0, 2);

@@ -80,6 +80,7 @@ final class DrivenReplica implements ProtocolContext {
             if (!(effect instanceof Effect.Send<StateMessage> send)) continue;
             StateMessage message = StateMessage.decode(
                     ByteBuffer.wrap(StateMessage.Encoded.of(send.message()).bytes()));
+            if (message instanceof StateMessage.Stamped stamped) message = stamped.message();
             if (type.isInstance(message)) sent.add(type.cast(message));
         }
         return sent;

@@ -161,13 +161,6 @@ class ExchangeRulesTest {
         assertThat(node.sent(StateMessage.Watch.class)).hasSize(1);
     }
 
-    @Test
-    void aNewProcessFetchesTheRetiredOriginsAtOnce() {
-        var ahead = RetiredOrigins.NONE.with(7, 1, 1).position();
-        node.receive(1, new StateMessage.Positioned(ahead, new Request(List.of())));
-        assertThat(node.sent(Comparison.class)).hasSize(1);
-    }
-
     private int reconcileUntilFetch() {
         node.missTombstones();
         int exchange = node.sent(Comparison.class).getFirst().message().exchange();
@@ -198,10 +191,6 @@ class ExchangeRulesTest {
                         new long[0],
                         none,
                         none,
-                        none,
-                        none,
-                        RetiredOrigins.NONE,
-                        new long[0],
                         new long[0]));
         node.runFor(INTERVAL);
         node.missTombstones();

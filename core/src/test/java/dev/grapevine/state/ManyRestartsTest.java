@@ -19,7 +19,7 @@ class ManyRestartsTest {
     private static final int WINDOW = 500;
     private static final long INTERVAL = 200_000_000L;
 
-    private final StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL), 1);
+    private final StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL).withMaxSeparationNanos(WINDOW * 17 * INTERVAL / 2), 1);
 
     @Test
     @Tag("nightly")
@@ -48,7 +48,7 @@ class ManyRestartsTest {
             if (restart == RESTARTS)
                 for (int node = 0; node < 2; node++) {
                     assertThat(diskBytes(node)).isLessThan(baselineDiskBytes[node] + 200);
-                    assertThat(cluster.nodes[node].store().logs.all()).hasSizeLessThan(60);
+                    assertThat(cluster.nodes[node].store().logs.all()).hasSizeLessThan(WINDOW * 6 / 10);
                 }
             if (restart != 20 && restart != RESTARTS) continue;
             assertThat(CounterState.value(cluster.nodes[1].store(), "visits")).isEqualTo(restart);

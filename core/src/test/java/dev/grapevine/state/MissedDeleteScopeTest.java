@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Explorer;
-import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.SmallScope;
@@ -35,11 +34,11 @@ class MissedDeleteScopeTest {
     @Test
     @Tag("slow")
     void noWriteIsLostAndNoDeleteIsUndone() {
-        World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.TOMBSTONES, 2))), Map.of());
+        World past = new World(new ThreeReplicas(Limits.DEFAULT, 1_200 * SECOND), Map.of());
         for (int key = 0; key < 6; key++) past.write(2, "k" + key, false);
         past.replicas.net.run(SECOND);
         past.replicas.net.crash(0);
-        for (int key = 0; key < 3; key++) past.write(2, "k" + key, true); // one more than may wait for n0
+        for (int key = 0; key < 3; key++) past.write(2, "k" + key, true);
         past.replicas.net.run(120 * SECOND);
         assertThat(past.replicas.store(1).get(key("k0"))).as("collected").isNull();
 
@@ -55,7 +54,7 @@ class MissedDeleteScopeTest {
     @Test
     @Tag("slow")
     void anUnheardWriteLosesToALaterDeleteThatWasCollected() {
-        World past = new World(new ThreeReplicas(new Limits(Map.of(Limit.TOMBSTONES, 2))), Map.of());
+        World past = new World(new ThreeReplicas(Limits.DEFAULT, 1_200 * SECOND), Map.of());
         for (int key = 0; key < 3; key++) past.writeUnheard(0, "k" + key, false);
         past.replicas.net.crash(0);
         past.replicas.net.run(SECOND);
@@ -65,7 +64,7 @@ class MissedDeleteScopeTest {
         Explorer.Search search = Explorer.explore(explorer -> {
             World world = new World(past.replicas.restartedCopy(), past.lastWrites);
             var scope = new SmallScope<>(explorer, world.replicas.net);
-            scope.runUntil(arrival -> arrival.message().get() instanceof StateMessage.Comparison);
+            scope.runUntil(arrival -> arrival.message().get() instanceof StateMessage.Stamped(var stamp, StateMessage.Comparison comparison));
             scope.runWithFaults(new Bounds(TestRuns.size(6, 16), 1, 1));
             scope.settle();
             for (int node : ALL) world.hasWhatItClaims(node);
@@ -90,7 +89,7 @@ class MissedDeleteScopeTest {
         void run(Explorer explorer) {
             var scope = new SmallScope<>(explorer, replicas.net);
             replicas.checkAlways(this::hasWhatItClaims);
-            int responder = scope.runUntil(arrival -> arrival.message().get() instanceof StateMessage.Comparison)
+            int responder = scope.runUntil(arrival -> arrival.message().get() instanceof StateMessage.Stamped(var stamp, StateMessage.Comparison comparison))
                     .to();
             scope.allow("restarts", replicas::restart, 0, responder);
             scope.allowOneOf(List.of(Unheard.values()), change -> writeUnheard(responder, change), responder);

@@ -2,7 +2,6 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.Limit;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -13,32 +12,30 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An expired value is purged by one member, and in the end leaves nothing in memory or on disk. */
 class PurgeTest {
     private static final long SECOND = StateCluster.SECOND;
+    private static final long CHECKPOINT_NANOS = StateSettings.DEFAULT_SEPARATION_NANOS / 64;
 
     @Test
     @Tag("slow")
     void underSteadyExpiryOneMemberKeepsTheDeletesBounded() {
-        List<StateStore> stores = List.of(Stores.empty(), Stores.empty());
-        String map = Namespaces.lwwMap("x");
-        for (StateStore store : stores)
-            for (int i = 0; i < Limit.TOMBSTONES.defaultValue(); i++)
-                store.put(Origin.writer(1), StateKey.shared(map, "old" + i), null, Value.DELETED, 1);
-        StateCluster cluster = new StateCluster(StateCluster.settings(SECOND / 5), 1, stores);
+        StateCluster cluster = new StateCluster(2, new StateSettings(SECOND / 5, 10 * SECOND, 1 << 20, 1 << 20), 1);
         cluster.checkInvariants = false;
-        for (int i = 0; i < 20; i++) {
+        String map = Namespaces.lwwMap("x");
+        for (int i = 0; i < 3_000; i++) {
             cluster.submit(1, new StateCommand.Write(StateKey.shared(map, "new" + i), new byte[1], null, true, 1));
-            cluster.runFor(SECOND / 20);
+            cluster.runFor(SECOND / 50);
         }
-        assertThat(sharedUpdates(cluster).getFirst()).isBetween(15L, 20L);
+        int allowed = (1 << 20) / 16 / 256;
+        assertThat(cluster.nodes[1].store().entries()).hasSizeLessThan(allowed + 50 * 10); // ten seconds' worth
         assertThat(sharedUpdates(cluster).getLast())
                 .as("a write and a purge each")
-                .isEqualTo(40);
+                .isEqualTo(6_000);
     }
 
-    /** If all did, a member's return would be followed by N writes per delete, each replicated to N members. */
+    /** If all did, there would be N writes per delete, each replicated to N members. */
     @ParameterizedTest
     @ValueSource(ints = {0, 6})
     @Tag("slow")
-    void oneMemberConvertsTheDeletesThatBecameOverdueInAnOutage(int absent) {
+    void oneMemberTakesOverTheDeletesWhicheverIsAbsent(int absent) {
         StateCluster cluster = new StateCluster(7, StateCluster.settings(SECOND / 5), 1);
         cluster.checkInvariants = false;
         cluster.detectionDelayNanos = SECOND / 1_000; // a member that returns tells the others directly
@@ -49,14 +46,14 @@ class PurgeTest {
         }
         cluster.runFor(30 * SECOND);
         cluster.crash(absent);
-        cluster.runFor(2 * LwwTombstones.GRACE_NANOS);
+        cluster.runFor(CHECKPOINT_NANOS);
         cluster.restartFromDisk(absent);
 
-        cluster.runFor(2 * LwwTombstones.CATCH_UP_NANOS);
+        cluster.runFor(120 * SECOND);
 
         assertThat(sharedUpdates(cluster).stream().reduce(0L, Long::sum))
-                .as("a write, a purge and a conversion each")
-                .isEqualTo(3L * keys);
+                .as("a write, a purge and a removal each, and one checkpoint")
+                .isEqualTo(3L * keys + 1);
         for (StateReplica node : cluster.nodes)
             assertThat(node.store().entries()).isEmpty();
     }
@@ -89,12 +86,13 @@ class PurgeTest {
             assertThat(node.store().visible.deadlines.isEmpty()).isTrue();
         }
 
-        cluster.runFor(2 * LwwTombstones.GRACE_NANOS + 60 * SECOND);
+        cluster.runFor(CHECKPOINT_NANOS + 60 * SECOND);
         for (StateReplica node : cluster.nodes)
             assertThat(node.store().entries()).isEmpty();
         for (var disk : cluster.disks)
             assertThat(disk.values())
+                    .filteredOn(stored -> stored.key()[0] != StorageCodec.ENTRY || stored.key()[2] != 'h')
                     .extracting(stored -> stored.key()[0])
-                    .isSubsetOf(StorageCodec.PROGRESS, StorageCodec.RETIRED_ORIGINS, StorageCodec.COLLECTED_DELETES);
+                    .isSubsetOf(StorageCodec.PROGRESS, StorageCodec.HORIZON);
     }
 }

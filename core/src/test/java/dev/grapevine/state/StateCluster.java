@@ -331,11 +331,11 @@ final class StateCluster {
             case Effect.Send<StateMessage>(Address to, StateMessage message, boolean stream) -> {
                 byte[] encoded = Encoded.of(message).bytes();
                 StateMessage decoded = StateMessage.decode(ByteBuffer.wrap(encoded));
-                if (decoded instanceof StateMessage.Positioned positioned) decoded = positioned.message();
+                if (decoded instanceof StateMessage.Stamped stamped) decoded = stamped.message();
                 onSend.accept(decoded);
                 switch (decoded) {
-                    case StateMessage.Comparison compared -> reconciliationBytes += encoded.length;
-                    case StateMessage.Fetch fetch -> reconciliationBytes += encoded.length;
+                    case StateMessage.Comparison compared -> reconciliationBytes += decoded.sizeBytes();
+                    case StateMessage.Fetch fetch -> reconciliationBytes += decoded.sizeBytes();
                     default -> {}
                 }
                 transmit(node, to.port() - 1, encoded, stream);

@@ -38,7 +38,7 @@ public class StateMessageTest {
                 new KeyedEntry(nodeStateKey, tombstone),
                 new KeyedEntry(shared, Entry.ABSENT));
         var ranges = List.of(new AuditMessage.Hashed(new AuditMessage.Range(-5, 2, 300), new int[] {7, -8}));
-        var completed = new CompletedUpdates(VersionVector.of(A, 3), 2);
+        var completed = new CompletedUpdates(VersionVector.of(A, 3), List.of(2L));
 
         return List.of(
                 new StateMessage.Summary(
@@ -89,14 +89,11 @@ public class StateMessageTest {
                         new long[] {5},
                         VersionVector.of(A, 3),
                         VersionVector.of(NODE_STATE, 1),
-                        VersionVector.of(A, 9),
-                        VersionVector.of(A, 1L << 40),
-                        RetiredOrigins.NONE.with(-3, 4, 1L << 40),
-                        new long[] {-5, 6},
                         new long[0]),
                 new StateMessage.TimeReply(1L << 40, true),
-                new StateMessage.Positioned(
-                        new RetiredOrigins.Position(700, 500, 300, 1L << 40), new StateMessage.TimeRequest()),
+                new StateMessage.Stamped(new Stamp(0, -7, 5, true), new StateMessage.TimeRequest()),
+                new StateMessage.Stamped(new Stamp(3, 3, 3, false), new StateMessage.TimeRequest()),
+                new StateMessage.Handshake(new Lineage(new Horizon(1L << 56, 1L << 57, 9), List.of(1L << 58), 4), true),
                 new StateMessage.Stable(4, List.of(new OriginVersion(1, 2, 0))));
     }
 

@@ -12,19 +12,22 @@ final class ThreeReplicas {
     static final int[] ALL = {0, 1, 2};
 
     final ProtocolNet<StateMessage, StateCommand, StateReplica> net;
-    private final Limits limits;
+    private final StateSettings settings;
     private final List<Disk> disks;
     private IntConsumer invariant = node -> {};
 
     /** Starts with empty disks. */
     ThreeReplicas(Limits limits) {
-        this(limits, List.of(new Disk(), new Disk(), new Disk()), 1, SECOND);
+        this(limits, StateSettings.DEFAULT_SEPARATION_NANOS);
     }
 
-    private ThreeReplicas(Limits limits, List<Disk> disks, long generation, long startNanos) {
-        this.limits = limits;
+    ThreeReplicas(Limits limits, long maxSeparationNanos) {
+        this(new StateSettings(SECOND / 5, 60 * SECOND, StateSettings.UNLIMITED).withLimits(limits).withMaxSeparationNanos(maxSeparationNanos), List.of(new Disk(), new Disk(), new Disk()), 1, SECOND);
+    }
+
+    private ThreeReplicas(StateSettings settings, List<Disk> disks, long generation, long startNanos) {
+        this.settings = settings;
         this.disks = disks;
-        var settings = new StateSettings(SECOND / 5, 60 * SECOND, StateSettings.UNLIMITED).withLimits(limits);
         net = new ProtocolNet<>(
                 StateMessage::decode,
                 (self, random) -> {
@@ -57,7 +60,7 @@ final class ThreeReplicas {
         long generation = 0;
         for (int node : ALL)
             generation = Math.max(generation, net.context(node).self().generation());
-        return new ThreeReplicas(limits, disks.stream().map(Disk::copy).toList(), generation + 1, net.nowNanos());
+        return new ThreeReplicas(settings, disks.stream().map(Disk::copy).toList(), generation + 1, net.nowNanos());
     }
 
     /** Checks a node after each of its inputs. */

@@ -82,6 +82,7 @@ import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -183,7 +184,7 @@ final class LocalNode implements Grapevine {
                         config.backingStore,
                         config.storedMaps,
                         config.get(SettingTable.CLUSTER),
-                        Duration.ofDays(30),
+                        Collections.max(List.of(Duration.ofDays(30), config.get(SettingTable.MAX_SEPARATION))),
                         replica,
                         members,
                         rpc,

@@ -229,6 +229,11 @@ public final class NodeBuilder implements Builder, Setting.Target {
     }
 
     @Override
+    public Builder maxSeparation(Duration time) {
+        return set(SettingTable.MAX_SEPARATION, time);
+    }
+
+    @Override
     public Builder discardSetAside() {
         return set(SettingTable.DISCARD_SET_ASIDE, true);
     }

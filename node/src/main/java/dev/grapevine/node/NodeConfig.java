@@ -9,6 +9,7 @@ import static dev.grapevine.settings.SettingTable.GOSSIP_INTERVAL;
 import static dev.grapevine.settings.SettingTable.GOSSIP_MODE;
 import static dev.grapevine.settings.SettingTable.HEAP_BYTES;
 import static dev.grapevine.settings.SettingTable.MAX_PACKET_BYTES;
+import static dev.grapevine.settings.SettingTable.MAX_SEPARATION;
 import static dev.grapevine.settings.SettingTable.PARTIAL_VIEW;
 import static dev.grapevine.settings.SettingTable.PHI_ACCRUAL;
 import static dev.grapevine.settings.SettingTable.PROBE_INTERVAL;
@@ -148,7 +149,8 @@ final class NodeConfig {
     /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */
     ProtocolSettings protocolsFor(long environmentHeapBytes) {
         ProtocolSettings settings =
-                ProtocolSettings.DEFAULT.forHeap(find(HEAP_BYTES).orElse(environmentHeapBytes));
+                ProtocolSettings.DEFAULT.forHeap(find(HEAP_BYTES).orElse(environmentHeapBytes))
+.withMaxSeparationNanos(get(MAX_SEPARATION).toNanos());
         settings = find(TOPIC_BUFFER_BYTES).map(settings::withTopicBufferBytes).orElse(settings);
         return find(STATE_BYTES_PER_SECOND)
                 .map(settings::withStateBytesPerSecond)

@@ -18,6 +18,7 @@ import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.Arguments;
 import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.state.StateSettings;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
@@ -190,6 +191,15 @@ public final class SettingTable {
             row(atLeast("state-bytes-per-second", ProtocolSettings.MIN_STATE_BYTES_PER_SECOND, """
             A limit on the average bandwidth of state replication, to protect a shared or metered link. Small writes have \
             priority, with up to half of it. By default only the network and the receivers set the pace."""));
+
+    public static final Setting<Duration> MAX_SEPARATION =
+            row(Setting.of("max-separation", DURATION, Duration.ofNanos(StateSettings.DEFAULT_SEPARATION_NANOS), """
+            For how long members may be apart, cut off or stopped, and still merge their replicated state exactly. One that \
+            returns later sets its state aside. Deletes are remembered for this long, at 16 bytes each.""")
+                    .within(
+                            "from 10 s to ten years",
+                            time -> time.compareTo(Duration.ofNanos(StateSettings.MIN_SEPARATION_NANOS)) >= 0
+                                    && time.compareTo(MAX_INTERVAL) <= 0));
 
     public static final Setting<Boolean> DISCARD_SET_ASIDE = row(flag("discard-set-aside", """
             Discards replicated state that this node must not merge with the cluster's, as suits a cache. By default the node \

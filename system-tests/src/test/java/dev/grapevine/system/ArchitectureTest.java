@@ -296,7 +296,7 @@ class ArchitectureTest {
                 .that()
                 .haveNameMatching(
                         state
-                                + "(StateStore|Entry|Origin|Sibling|Visible|Tombstone|LwwTombstones|Expiry|Storage|StatePersister|StateLoader).*")
+                                + "(StateStore|Entry|Origin|Sibling|Visible|Tombstone|LwwDeletes|Checkpoints|Expiry|Storage|StatePersister|StateLoader).*")
                 .should()
                 .onlyDependOnClassesThat()
                 .haveNameNotMatching(".*\\.(Address|Outbox|StateMessage|Protocol).*")

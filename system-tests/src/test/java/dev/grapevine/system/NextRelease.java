@@ -108,11 +108,11 @@ final class NextRelease {
                 "$0 Added.field(\"progress-field\", out, 0);");
         edit(
                 "state/StorageCodec",
-                "in.varint(0L, 0, Origin.MAX_GENERATION)",
-                "Added.field(\"progress-field\", in, $0)");
+                "in.varint(0L, 0, Origin.MAX_VERSION)};",
+                "Added.field(\"progress-field\", in, in.varint(0L, 0, Origin.MAX_VERSION))};");
         String record = "new StorageRecord(new byte[] {'N'}, new byte[1])";
         edit("state/StatePersister", "pending.addAll(loader.deletions());", "$0 pending.add(" + record + ");");
-        edit("state/StatePersister", "retiredOrigins(), collectedDeletes()", "$0, " + record);
+        edit("state/StatePersister", "List.of(horizon()", "$0, " + record);
         edit("state/StateLoader", "default ->", "case 'N' -> Added.print(\"found record\"); $0");
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,7 +76,7 @@ class BackingStoreTest {
     }
 
     private Grapevine.Builder member(int index) {
-        return Grapevine.builder("n" + index).backingStore(new Table(index), "flags");
+        return Grapevine.builder("n" + index).maxSeparation(ofHours(2)).backingStore(new Table(index), "flags");
     }
 
     @BeforeEach

@@ -162,9 +162,10 @@ class CounterAndSetLifeTest {
 
     /** Of the minority's six former peers, three are also its seeds. */
     @GrapevineTest(nodes = 7, seeds = 1)
-    void aRestartedMinorityFoldsNoChangesThatTheOthersHaveDeleted(SimulatedCluster cluster, @TempDir Path disks) {
+    void changesThatARestartedMinorityHasFoldedStayDeleted(SimulatedCluster cluster, @TempDir Path disks) {
         cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(disks.resolve("node-" + i)));
         cluster.awaitJoined();
+        set(cluster.node(0)).add("the first write gives the installation its id");
         cluster.runFor(ofSeconds(2));
         Fault first = cluster.partition(0);
         counter(cluster.node(0)).add(1000).join(); // the oldest run, which the majority does not see

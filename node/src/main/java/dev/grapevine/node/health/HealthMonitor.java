@@ -81,7 +81,7 @@ public final class HealthMonitor {
         this.isClosed = isClosed;
         this.isReady = isReady;
         this.log = log;
-        add(() -> machine.reasons(driver.machineNanos()));
+        add(() -> machine.reasons(driver.machineNanos(), driver.epochMillis()));
         add(machine.losses);
         add(new EventLoopWatchdog(driver));
     }

@@ -88,6 +88,15 @@ public final class HealthReasons {
                         + "check this host's memory and disk, and report it as a bug");
     }
 
+    static Reason separationShortened(long millis) {
+        return of(
+                Kind.SEPARATION_SHORTENED,
+                String.format(
+                        Locale.ROOT,
+                        "deletes and ended processes are remembered for only %.1f minutes, so a member that is apart for longer sets its state aside: raise the smallest heap, or lower maxSeparation to accept that",
+                        millis / 60e3));
+    }
+
     static Reason noQuorum(int live, List<String> failed) {
         return new Reason(
                 Kind.QUORUM_LOST,

@@ -224,7 +224,7 @@ public final class MachineHealth {
     }
 
     /** Returns what is wrong with membership, the network and state at the machine's time {@code nowNanos}. Thread-safe. */
-    List<Reason> reasons(long nowNanos) {
+    List<Reason> reasons(long nowNanos, long epochMillis) {
         if (self.status() == Status.LEFT) return List.of(HealthReasons.LEFT);
         long stalenessNanos = stalenessNanos(nowNanos);
         List<Reason> reasons = new ArrayList<>();
@@ -239,6 +239,8 @@ public final class MachineHealth {
         Minority side = minority;
         if (side != null) reasons.add(side.reason());
         reasons.addAll(HealthReasons.of(machine.state().quotas()));
+        if (machine.state().isHistoryShortened(epochMillis))
+            reasons.add(HealthReasons.separationShortened(machine.state().maxSeparationMillis(epochMillis)));
         String name = unresolvedName.get();
         if (name != null) reasons.add(HealthReasons.unresolved(name));
         List<PathStatus> paths = blockedPaths;

@@ -6,6 +6,7 @@ import dev.grapevine.core.Convergence;
 import dev.grapevine.node.listeners.Coalescing;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;
 
@@ -64,6 +65,11 @@ record LocalReplicationStatus(Replica replica) implements ReplicationStatus {
     @Override
     public int tombstones() {
         return replica.driver().read(replica.store()::tombstones);
+    }
+
+    @Override
+    public Duration maxSeparation() {
+        return Duration.ofMillis(replica.machine().maxSeparationMillis(replica.driver().epochMillis()));
     }
 
     @Override

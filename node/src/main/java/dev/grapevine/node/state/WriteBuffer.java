@@ -184,6 +184,7 @@ public final class WriteBuffer {
         samples.add(sample(Metric.STATE_USED_BYTES, quotas.usedBytes()));
         samples.add(sample(Metric.STATE_EXPIRED_BYTES, quotas.expiredBytes()));
         samples.add(sample(Metric.STATE_LIMIT_BYTES, quotas.limitBytes()));
+        samples.add(sample(Metric.STATE_MAX_SEPARATION, machine.maxSeparationMillis(driver.epochMillis()) / 1e3));
         for (StateKey key : quotas.largeOrConfigured()) {
             double bytes = (double) quotas.collectionBytes(key);
             if (bytes == 0) continue;

@@ -105,6 +105,7 @@ enum Focus {
             case DATABASE_SEEDS -> hasData ? 0.45 : 0.25;
             case DISKS -> hasData ? 0.5 : 0.2;
             case EARLY_REAPING -> this == STATE || this == QUORUM ? 0.55 : 0.15;
+            case SHORT_SEPARATION -> hasData ? 0.6 : 0.15;
             case NEW_ADDRESSES -> 0.5;
             case LONG_COLD_START, ZONES -> 0.25;
             case SHARED_MACHINES -> this == EXPIRY ? 0.7 : 0.3;

@@ -40,6 +40,7 @@ final class NodeBuilders {
         Grapevine.Builder builder = forNetwork(setup, pod.name(), defect == Revision.Defect.WRONG_KEY)
                 .coldStartTimeout(Cluster.duration(setup.coldStartTimeout()))
                 .heapBytes(needsMuchHeap ? 4 * HEAP_BYTES : HEAP_BYTES)
+                .maxSeparation(Cluster.duration(setup.maxSeparation()))
                 .topicBufferBytes(setup.topicBufferBytes());
         Map<String, String> tags = new TreeMap<>(Map.of("host", "machine" + pod.machine()));
         if (!zone.isEmpty()) tags.put("zone", zone);

@@ -1,9 +1,9 @@
 package dev.grapevine.testkit.faults;
 
-import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Pod;
+import dev.grapevine.testkit.history.Setup.Option;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -11,7 +11,6 @@ import java.util.List;
 /** What happens to a service on Kubernetes: autoscaling, drained and lost machines, zone outages and full stops. */
 final class PlatformFaults {
     /** Longer than a member that has left stays listed. */
-    private static final double RETIREMENT_SECONDS = 12 * 60;
 
     private PlatformFaults() {}
 
@@ -134,7 +133,7 @@ final class PlatformFaults {
 
     /** Installs the service anew, and overlooks one old volume, which returns after the step's duration. */
     static void reinstall(Injection fault) {
-        boolean hasLongHistory = fault.cluster.setup.limits().containsKey(Limit.RETIRED_ORIGINS);
+        boolean hasLongHistory = fault.cluster.setup.has(Option.SHORT_SEPARATION);
         if (hasLongHistory) age(fault, 30);
         List<Instance> old = fault.cluster.available();
         if (old.isEmpty()) return;
@@ -150,11 +149,11 @@ final class PlatformFaults {
         fault.cluster.add(Cluster.Identity.of(fault.pick(old)), fault.cluster.revision, fault.random);
     }
 
-    /** Replaces all pods, one of them again and again for so many seconds, and waits until the others have retired them. */
+    /** Replaces all pods, one of them again and again for so many seconds, and waits until the others have forgotten them. */
     private static void age(Injection fault, double seconds) {
         Rollouts.roll(fault);
         if (seconds > 0) Rollouts.churn(fault.lasting(seconds));
-        fault.cluster.sleep(RETIREMENT_SECONDS);
+        fault.cluster.sleep(2 * fault.cluster.setup.maxSeparation());
     }
 
     private static List<Instance> on(Injection fault, BitSet hosts) {

@@ -179,11 +179,12 @@ final class HealthInvariants {
         // A lone member cannot tell that its fixed seeds, or the members that have crashed, are gone for good.
         if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind()))
             return peers.isEmpty() && !history.setup().hasSeedProvider();
-        // It lasts until an operator acts. Whether the state had to be set aside is for the invariants of state to judge.
+        // It lasts until an operator acts. Whether the state had to be set aside is for short-separations-merge to judge.
         if (reason.kind() == Kind.STATE_SET_ASIDE) return true;
         // A wrong clock makes jobs late, and lets values live longer.
         if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL)
             return history.had(0, report.at(), Cause.CLOCK);
+        if (reason.kind() == Kind.SEPARATION_SHORTENED) return SeparationInvariants.mayLackMemory(history);
         if (reason.kind() == Kind.JOB_FAILING)
             return history.had(0, report.at(), Cause.THROWING_CODE)
                     && reason.affected().equals(List.of(JobWorkload.NIGHTLY));

@@ -1,10 +1,8 @@
 package dev.grapevine.testkit.guarantees;
 
-import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.History;
-import dev.grapevine.testkit.history.Setup.Option;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -34,21 +32,7 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
                     "changed-limit-leaves-debt",
                     Set.of("debt-ends-in-a-period"),
                     (history, violation) -> history.had(0, violation.at(), Cause.ROLLOUT)
-                            || RateLimitWorkload.podsDiffer(history.setup())),
-            new KnownFault(
-                    "fold-drops-counts",
-                    Set.of("counted-once", "deleted-counts-stay-deleted"),
-                    (history, violation) -> wasEverSeparated(history)
-                            && ended(history) >= history.setup().limit(Limit.COUNTER_RUNS)),
-            new KnownFault(
-                    "forgotten-delete-is-undone",
-                    Set.of("deletes-stay-deleted", "expiry-uncovers-nothing"),
-                    (history, violation) ->
-                            wasTakenForGone(history) && history.setup().limits().containsKey(Limit.REMEMBERED_DELETES)),
-            new KnownFault(
-                    "longer-history-wins",
-                    Set.of("replacement-loses-nothing"),
-                    (history, violation) -> ColdStarts.wasSetAside(history)));
+                            || RateLimitWorkload.podsDiffer(history.setup())));
 
     /** Returns the known fault that explains a violation of an invariant; empty if it is a new one. */
     public static Optional<KnownFault> find(String invariant, History history, Checks.Violation violation) {
@@ -67,25 +51,5 @@ public record KnownFault(String name, Set<String> invariants, BiPredicate<Histor
 
     private static BiPredicate<History, Checks.Violation> earlier(Cause cause) {
         return (history, violation) -> history.had(0, violation.at(), cause);
-    }
-
-    /** A process that is down is apart from the others too, if its disk returns. */
-    private static boolean wasEverSeparated(History history) {
-        return Quorums.wasSeparated(history, 0, history.now())
-                || history.setup().has(Option.DISKS);
-    }
-
-    private static boolean wasTakenForGone(History history) {
-        return history.setup().has(Option.DISKS)
-                || history.setup().has(Option.EARLY_REAPING)
-                || history.setup().limits().containsKey(Limit.TOMBSTONES) && wasEverSeparated(history)
-                || history.had(0, history.now(), Cause.UNLISTED_PODS);
-    }
-
-    /** A counter's run ends with its process, or when that declares another member failed. */
-    private static int ended(History history) {
-        return history.instances().size()
-                - history.running().size()
-                + history.events(MemberWorkload.DeclaredFailed.class).size();
     }
 }

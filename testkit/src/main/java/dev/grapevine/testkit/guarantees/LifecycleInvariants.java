@@ -191,6 +191,7 @@ final class LifecycleInvariants {
                             timeout.missing().isEmpty()
                                     ? Excuse.SILENT_SEEDS.applies(
                                             checks, timeout.message().contains("seed"))
+                                            || ColdStarts.excusesSetAside(history, checks)
                                     : timeout.message()
                                             .contains(timeout.missing().getFirst()),
                             wait.endedAt(),

@@ -3,6 +3,7 @@ package dev.grapevine.testkit.history;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RingOptions;
 import dev.grapevine.core.Limit;
+import dev.grapevine.state.StateSettings;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,8 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         LONG_COLD_START,
         /** Failed members are reaped after 5 to 40 s. */
         EARLY_REAPING,
+        /** Members merge after they were apart for 10 to 120 s, instead of four days. */
+        SHORT_SEPARATION,
         /** Members have an arbiter. */
         ARBITER,
         /** Rings stop when their arbiter is down. */
@@ -154,6 +157,13 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
         return has(Option.EARLY_REAPING)
                 ? 5 * StrictMath.pow(8, random("reaping").nextDouble())
                 : History.NEVER;
+    }
+
+    /** Returns the members' {@link Grapevine.Builder#maxSeparation} in seconds. */
+    public double maxSeparation() {
+        return has(Option.SHORT_SEPARATION)
+                ? 10 * StrictMath.pow(12, random("separation").nextDouble())
+                : StateSettings.DEFAULT_SEPARATION_NANOS / 1e9;
     }
 
     /** Returns the members' {@link Grapevine.Builder#topicBufferBytes}. */

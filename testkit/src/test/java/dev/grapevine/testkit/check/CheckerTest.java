@@ -150,7 +150,7 @@ class CheckerTest {
                 "seed=1 members=2 lcoks           | lcoks",
                 "seed=1 members=2 locks crash(1)  | crash(1)",
                 "seed=1 members=31 locks          | 31",
-                "seed=1 members=2 tombstones=many | many"
+                "seed=1 members=2 counter-runs=many | many"
             })
     void aMalformedPlanIsRejectedWithItsWrongPart(String plan, String wrong) {
         assertThatIllegalArgumentException()

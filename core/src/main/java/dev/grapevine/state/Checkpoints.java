@@ -1,0 +1,175 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.CoverageProbe;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The history that a replica remembers: the {@link Checkpoint}s after its {@link Horizon}. Deletes and retired origins
+ * are forgotten with their checkpoint, and in no other way.
+ */
+final class Checkpoints {
+    private final OriginLogRegistry logs;
+    private final Map<StateKey, Checkpoint> entries = new TreeMap<>(); // also those up to the horizon
+    private final NavigableMap<Long, Checkpoint> passed = new TreeMap<>(); // by id, as is the next
+    private final NavigableMap<Long, Checkpoint> awaited = new TreeMap<>();
+    private volatile Horizon horizon = Horizon.NONE;
+    private long newestDelete; // at least that of any remembered one
+    private int retiredOrigins;
+
+    Checkpoints(OriginLogRegistry logs) {
+        this.logs = logs;
+    }
+
+    /** Thread-safe. */
+    Horizon horizon() {
+        return horizon;
+    }
+
+    /** Returns the checkpoints that this replica has passed, by id. */
+    NavigableMap<Long, Checkpoint> passed() {
+        return Collections.unmodifiableNavigableMap(passed);
+    }
+
+    boolean hasPassed(long id) {
+        return passed.containsKey(id) || id == horizon.checkpoint();
+    }
+
+    /** Returns the checkpoints whose versions it has yet to complete. */
+    Collection<Checkpoint> awaited() {
+        return awaited.values();
+    }
+
+    /** Returns the id of the last checkpoint that it has passed, or else of its horizon. */
+    long newest() {
+        return passed.isEmpty() ? horizon.id() : passed.lastKey();
+    }
+
+    /** Returns the passed checkpoints that are no other's parent. */
+    List<Long> heads() {
+        Set<Long> heads = new TreeSet<>();
+        if (horizon.hasForgotten()) heads.add(horizon.checkpoint());
+        for (Checkpoint checkpoint : passed.values()) append(checkpoint, heads);
+        return List.copyOf(heads);
+    }
+
+    /** Returns the passed checkpoints that follow from all older ones, oldest first. Only these can become the horizon. */
+    List<Checkpoint> cuts() {
+        List<Checkpoint> cuts = new ArrayList<>();
+        Set<Long> heads = new TreeSet<>();
+        if (horizon.hasForgotten()) heads.add(horizon.checkpoint());
+        for (Checkpoint checkpoint : passed.values()) {
+            append(checkpoint, heads);
+            if (heads.size() == 1) cuts.add(checkpoint);
+        }
+        return cuts;
+    }
+
+    private static void append(Checkpoint checkpoint, Set<Long> heads) {
+        checkpoint.parents().forEach(heads::remove);
+        heads.add(checkpoint.id());
+    }
+
+    /** Returns whether whoever has passed this checkpoint has also passed the horizon. */
+    boolean followsHorizon(long id) {
+        Set<Long> followers = new HashSet<>(Set.of(horizon.checkpoint())); // never iterated
+        for (Checkpoint checkpoint : passed.values())
+            if (!Collections.disjoint(checkpoint.parents(), followers)) followers.add(checkpoint.id());
+        return followers.contains(id);
+    }
+
+    /** Returns the keys of the entries that are no longer needed. */
+    List<StateKey> forgottenKeys() {
+        return entries.values().stream()
+                .filter(checkpoint -> checkpoint.id() <= horizon.checkpoint())
+                .map(Checkpoint::key)
+                .toList();
+    }
+
+    /** Returns the number of retired origins whose logs are kept for the checkpoints' sake. */
+    int retiredOrigins() {
+        return retiredOrigins;
+    }
+
+    /** Returns the timestamp of the key's last remembered delete if that is at least this one; otherwise 0. */
+    long deletedSince(StateKey key, long timestamp) {
+        if (timestamp > newestDelete) return 0;
+        long hash = key.hash();
+        long last = 0;
+        for (Checkpoint checkpoint : entries.values())
+            if (checkpoint.deletes().newest() >= timestamp)
+                last = Math.max(last, checkpoint.deletes().timestampOf(hash));
+        return last >= timestamp ? last : 0;
+    }
+
+    void onReplaced(StateKey key, Entry before, Entry after) {
+        if (!Checkpoint.isKey(key) || after.hasSiblingsOf(before)) return;
+        if (entries.remove(key) instanceof Checkpoint removed) {
+            awaited.remove(removed.id());
+            if (passed.remove(removed.id()) != null) relist();
+        }
+        if (!(Checkpoint.of(key, after) instanceof Checkpoint added)) return;
+        entries.put(key, added);
+        newestDelete = Math.max(newestDelete, added.deletes().newest());
+        if (added.id() > horizon.checkpoint()) awaited.put(added.id(), added);
+    }
+
+    /** Passes the checkpoints that this replica has caught up with. */
+    void update() {
+        if (awaited.isEmpty()) return;
+        for (Iterator<Checkpoint> oldest = awaited.values().iterator(); oldest.hasNext(); ) {
+            Checkpoint next = oldest.next();
+            // A parent's entry is among the versions, so one that is missing then has been forgotten.
+            if (next.parents().stream().anyMatch(awaited::containsKey)
+                    || !next.completed().isCoveredBy(logs::isCompleted)
+                    || !next.retired().isCoveredBy(logs::isCompleted)) continue;
+            oldest.remove();
+            passed.put(next.id(), next);
+            list(next);
+        }
+    }
+
+    private void list(Checkpoint checkpoint) {
+        logs.onCheckpoint(checkpoint.completed(), checkpoint.retired());
+        retiredOrigins += checkpoint.retired().size();
+    }
+
+    /** Which logs are archived must follow from the passed checkpoints alone, or the replicas' digests would differ. */
+    private void relist() {
+        logs.unarchiveAll();
+        retiredOrigins = 0;
+        passed.values().forEach(this::list);
+    }
+
+    /** Takes another horizon, and forgets the checkpoints up to it. */
+    void setHorizon(Horizon next) {
+        horizon = next;
+        awaited.headMap(next.checkpoint(), true).clear();
+        Map<Long, Checkpoint> before = passed.headMap(next.checkpoint(), true);
+        if (before.isEmpty()) return;
+        List<Checkpoint> forgotten = List.copyOf(before.values());
+        before.clear();
+        CoverageProbe.CHECKPOINT_FORGOTTEN.hit();
+        for (Checkpoint checkpoint : forgotten)
+            for (int i = 0; i < checkpoint.retired().size(); i++) {
+                OriginLog log = logs.get(checkpoint.retired().origin(i));
+                if (log != null && log.ended && log.isArchived() && !isListed(log.origin)) logs.drop(log.origin);
+            }
+        relist();
+    }
+
+    private boolean isListed(Origin origin) {
+        return Stream.concat(passed.values().stream(), awaited.values().stream())
+                .anyMatch(checkpoint -> checkpoint.lists(origin));
+    }
+}

@@ -1,0 +1,43 @@
+package dev.grapevine.state;
+
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers which runs of a counter the application has deleted, as deletes in a hidden LWW map. Members that are apart may
+ * meanwhile fold those runs into an older entry which the deleting member lacks, and their lines must not count.
+ */
+final class CounterDeletes {
+    private static final String COUNTERS = Namespaces.lwwMap("grapevine/deleted-counters");
+    private static final String RUNS = Namespaces.lwwMap("grapevine/deleted-runs");
+
+    private CounterDeletes() {}
+
+    private static StateKey keyOf(long run) {
+        return StateKey.shared(RUNS, Long.toString(run, Character.MAX_RADIX));
+    }
+
+    static void add(String namespace, Collection<Long> runs, ReplicaContext context) {
+        if (runs.isEmpty()) return;
+        long timestamp = context.clock.next(0);
+        for (long run : runs) context.store.put(context.sharedOrigin, keyOf(run), null, Value.DELETED, timestamp);
+        context.store.put(context.sharedOrigin, StateKey.shared(COUNTERS, namespace), null, Value.DELETED, timestamp);
+    }
+
+    /** Returns the namespace of the counter whose delete this key records; null for any other key. */
+    static @Nullable String counterOf(StateKey key) {
+        return key.namespace().equals(COUNTERS) ? key.name() : null;
+    }
+
+    static boolean hasCounter(String namespace, StateStore store) {
+        return has(StateKey.shared(COUNTERS, namespace), store);
+    }
+
+    static boolean hasRun(long run, StateStore store) {
+        return has(keyOf(run), store);
+    }
+
+    private static boolean has(StateKey key, StateStore store) {
+        return !store.entryOf(key).isTombstone() || store.checkpoints.deletedSince(key, 1) != 0;
+    }
+}

@@ -1,0 +1,52 @@
+package dev.grapevine.state;
+
+import dev.grapevine.wire.Fields;
+import java.util.List;
+
+/**
+ * A replica's whole account of its history, and the rules by which two replicas compare theirs. Each side applies them to
+ * both.
+ *
+ * @param passed the ids of the checkpoints that it may take as its horizon, ascending
+ * @param resumedMillis see {@link HistoryGuard#resumedMillis}
+ */
+record Lineage(Horizon horizon, List<Long> passed, long resumedMillis) {
+    /** Returns whether this replica has the other's horizon, or has caught up with it. */
+    boolean canFollow(Lineage other) {
+        return horizon.id() == other.horizon.id() || passed.contains(other.horizon.checkpoint());
+    }
+
+    boolean sharesHistoryWith(Lineage other) {
+        return canFollow(other) || other.canFollow(this);
+    }
+
+    /**
+     * Returns whether this replica's state began by itself, as a newcomer's or on one side of a partition, and can become
+     * part of the other's. That must not have forgotten anything since.
+     */
+    boolean canJoin(Lineage other) {
+        return !horizon.hasForgotten()
+                && other.horizon.cluster() != 0
+                && horizon.foundedMillis() > Horizon.millisOf(other.horizon.checkpoint())
+                && (horizon.cluster() == 0 || horizon.cluster() > other.horizon.cluster() && !isOtherInstallation(other));
+    }
+
+    /** Two that were founded apart are one installation only if they meet while they run, and not by way of a disk. */
+    boolean isOtherInstallation(Lineage other) {
+        return horizon.cluster() != other.horizon.cluster()
+                && (resumedMillis >= other.horizon.foundedMillis() || other.resumedMillis >= horizon.foundedMillis());
+    }
+
+    /** Returns whether all of this replica's side was stopped when the other side was founded or made its horizon. */
+    boolean wasStoppedDuring(Lineage other) {
+        long newest = passed.isEmpty() ? horizon.id() : passed.getLast();
+        return newest < other.horizon.id() && Horizon.millisOf(other.horizon.id()) <= resumedMillis;
+    }
+
+    Lineage visitFields(Fields f) {
+        return new Lineage(
+                horizon.visitFields(f),
+                Checkpoint.visitIds(passed, f),
+                f.varint(resumedMillis, 0, Horizon.MAX_MILLIS));
+    }
+}

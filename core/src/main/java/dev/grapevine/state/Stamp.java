@@ -1,0 +1,30 @@
+package dev.grapevine.state;
+
+import dev.grapevine.wire.Fields;
+
+/**
+ * What every message says about its sender's history. It has the lower half of each id, which is enough to recognize it.
+ *
+ * @param cluster the whole id, while there is no history but that: any replica may take it without a handshake.
+ *     Otherwise 0
+ * @param newest the last checkpoint that the sender has passed
+ */
+record Stamp(long cluster, int horizon, int newest, boolean isResumed) {
+    /** That of a replica without a cluster, whose messages have none. */
+    static final Stamp NONE = new Stamp(0, 0, 0, false);
+
+    /** What a stamp adds to a message. */
+    static final int BYTES = 10;
+
+    static Stamp of(Horizon horizon, long newest, boolean isResumed) {
+        return new Stamp(newest == horizon.cluster() && !isResumed ? newest : 0, (int) horizon.id(), (int) newest, isResumed);
+    }
+
+    Stamp visitFields(Fields f) {
+        int kind = f.u8(cluster != 0 ? 0 : isResumed ? 2 : 1, 0, 2);
+        if (kind > 0) return new Stamp(0, f.i32(horizon), f.i32(newest), kind == 2);
+        long id = f.i64(cluster);
+        f.check(id > 0);
+        return new Stamp(id, (int) id, (int) id, false);
+    }
+}

@@ -1,0 +1,60 @@
+package dev.grapevine.testkit.guarantees;
+
+import dev.grapevine.NodeHealth;
+import dev.grapevine.core.Limit;
+import dev.grapevine.state.StateSettings;
+import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance.Cause;
+import dev.grapevine.testkit.history.Event;
+import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Pod;
+import java.util.List;
+
+/** When state may be set aside. The other invariants excuse what that loses, so this one must not. */
+final class SeparationInvariants {
+    static final List<Invariant> ALL =
+            List.of(new Invariant("short-separations-merge", SeparationInvariants::shortSeparationsMerge));
+
+    private SeparationInvariants() {}
+
+    static boolean mayLackMemory(History history) {
+        return history.setup().limits().containsKey(Limit.HISTORY_KIBIBYTES);
+    }
+
+    /** Judges the first report, since one stays on a disk until an operator has dealt with it. */
+    private static void shortSeparationsMerge(History history, Checks checks) {
+        Event<MemberWorkload.Alarms> first = history.events(MemberWorkload.Alarms.class).stream()
+                .filter(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE))
+                .findFirst()
+                .orElse(null);
+        double at = first == null ? history.now() : first.at();
+        double since = apartSince(history, at);
+        double window = mayLackMemory(history) || history.had(0, at, Cause.CLOCK)
+                ? StateSettings.MIN_SEPARATION_NANOS / 1e9
+                : history.setup().maxSeparation();
+        checks.require(
+                first == null
+                        || at - since >= ColdStarts.CLOCK_RATE * window
+                        || since < History.SETTLING // the members had parted before they had one id
+                        || ColdStarts.affected(history, since, at),
+                at,
+                "Alarms",
+                () -> "a member sets its state aside after " + Math.round(at - since) + " s apart at most");
+    }
+
+    /** A disk has been apart since the cluster was last healthy with it. */
+    private static double apartSince(History history, double at) {
+        double since = history.lastHealthy(at);
+        for (Instance started : history.instances().reversed()) {
+            if (started.startedAt() < since || started.startedAt() > at || started.pod().disk() == Pod.NO_DISK) continue;
+            for (Instance earlier : history.instances().subList(0, started.id()).reversed())
+                if (earlier.pod().disk() == started.pod().disk()) {
+                    since = Math.min(since, history.lastHealthy(earlier.stoppedAt()));
+                    break;
+                }
+        }
+        return since;
+    }
+}

@@ -1,0 +1,315 @@
+package dev.grapevine.testkit;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.ORSet;
+import dev.grapevine.PNCounter;
+import dev.grapevine.StateBackup;
+import dev.grapevine.WriteResult;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members that were apart for less than {@code maxSeparation} merge exactly. Beyond it, one side sets its state aside. */
+class SeparationTest {
+    private static final Duration SEPARATION = ofMinutes(10);
+    private static final Duration BEYOND = ofMinutes(12);
+
+    @TempDir
+    Path directory;
+
+    private final SimulatedCluster cluster = SimulatedCluster.of(6, 1);
+    private int starts;
+
+    /** Nodes 0 and 1 get a new name and no data with each start. The others have volumes. */
+    private void start(Duration maxSeparation) {
+        cluster.settings(i -> (i < 2
+                        ? Grapevine.builder("pod-" + starts++)
+                        : Grapevine.builder("n" + i)
+                                .dataDirectory(directory.resolve("n" + i))
+                                .fsyncInterval(ofHours(1)))
+                .heapBytes(64 << 20)
+                .maxSeparation(maxSeparation)
+                .reapFailedAfter(ofMinutes(1)));
+        cluster.seedProvider(self ->
+                cluster.up().stream().map(node -> node.address().toString()).toList());
+        cluster.awaitJoined();
+        admins(0).add("mallory");
+        map(0).put("mallory", "token");
+        map(1).put("kept", "replicated");
+        cluster.runFor(ofSeconds(2));
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private LwwMap<String> map(int node) {
+        return cluster.node(node).state().lwwMap("tokens", Codec.STRING);
+    }
+
+    private ORSet<String> admins(int node) {
+        return cluster.node(node).state().set("admins", Codec.STRING);
+    }
+
+    private PNCounter counter(int node) {
+        return cluster.node(node).state().counter("orders");
+    }
+
+    private void stop(int... nodes) {
+        for (int node : nodes) cluster.node(node).close();
+    }
+
+    private void replace(int node) {
+        stop(node);
+        cluster.await(cluster.start(node).initialSync(ofMinutes(2)));
+    }
+
+    private void removeMalloryAndReplacePods(int count) {
+        admins(1).remove("mallory");
+        map(1).remove("mallory");
+        cluster.runFor(ofSeconds(90));
+        for (int i = 0; i < count; i++) {
+            replace(i % 2);
+            map(i % 2).put("version", "v" + i);
+            cluster.runFor(ofSeconds(3));
+        }
+    }
+
+    private boolean hasMallory(int node) {
+        return admins(node).contains("mallory") || map(node).get("mallory").isPresent();
+    }
+
+    private List<Integer> nodesThatSetAside() {
+        return IntStream.range(0, cluster.size())
+                .filter(node -> !cluster.node(node).isClosed())
+                .filter(node -> cluster.node(node).health().has(NodeHealth.Kind.STATE_SET_ASIDE))
+                .boxed()
+                .toList();
+    }
+
+    private void assertAllHave(int witness, String... keys) {
+        cluster.always("mallory stays removed", ofSeconds(35), () -> !hasMallory(witness));
+        for (Grapevine node : cluster.up()) {
+            assertThat(node.state().lwwMap("tokens", Codec.STRING).asMap())
+                    .as(node.name())
+                    .containsOnlyKeys(keys)
+                    .containsEntry("kept", "replicated");
+            assertThat(node.state().set("admins", Codec.STRING).elements()).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aDiskThatReturnsInTimeIsMergedHoweverManyDeletesAndRestartsThereWere() {
+        start(SEPARATION);
+        cluster.runFor(BEYOND); // so that something is forgotten all the time
+        stop(3, 4, 5);
+        Fault partition = cluster.partition(2);
+        for (String key : List.of("unreplicated", "mallory", "expiring")) map(2).put(key, "older");
+        stop(2);
+        partition.heal();
+        map(0).put("expiring", "newer", ofSeconds(1));
+        cluster.runFor(ofSeconds(2));
+        for (int i = 0; i < 5_000; i++) map(0).put("session-" + i, "", ofSeconds(5));
+        removeMalloryAndReplacePods(70);
+
+        cluster.await(cluster.start(2).initialSync());
+        assertThat(admins(2).elements()).isEmpty();
+        assertAllHave(0, "kept", "version", "unreplicated");
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void aCounterIsExactAfterBothSidesOfAPartitionHaveFoldedItsRuns() {
+        start(SEPARATION);
+        stop(4, 5);
+        long sum = 0;
+        Fault partition = null;
+        for (int round = 0; round < 60; round++) {
+            if (round == 35) partition = cluster.partition(1, 3);
+            replace(round % 2);
+            for (int node = 0; node < 4; node++, sum++) counter(node).add(1);
+            cluster.runFor(ofSeconds(partition == null ? 20 : 8));
+        }
+        partition.heal();
+        cluster.runFor(ofMinutes(2));
+        assertThat(nodesThatSetAside()).isEmpty();
+        for (int node = 0; node < 4; node++) assertThat(counter(node).value()).isEqualTo(sum);
+        cluster.runFor(BEYOND);
+        for (int node = 0; node < 4; node++) assertThat(counter(node).value()).isEqualTo(sum);
+    }
+
+    @Test
+    @Tag("slow")
+    void stateThatIsOutOfDateIsSetAside() {
+        start(SEPARATION);
+        stop(3, 4, 5);
+        Fault partition = cluster.partition(2);
+        WriteResult unreplicated = cluster.await(map(2).put("kept", "unreplicated"));
+        removeMalloryAndReplacePods(4);
+        cluster.runFor(BEYOND);
+
+        // A volume returns.
+        cluster.start(3);
+        map(3).put("early", "before the sync");
+        cluster.await(cluster.node(3).initialSync());
+        assertThat(hasMallory(3)).isFalse();
+        assertThat(nodesThatSetAside()).containsExactly(3);
+
+        // A member returns that has run all along, and has a history of its own by now.
+        partition.heal();
+        cluster.eventually("it gives way", ofMinutes(2), () -> nodesThatSetAside().contains(2));
+        assertAllHave(0, "kept", "version", "early");
+        assertThat(nodesThatSetAside()).doesNotContain(0, 1);
+        assertThatThrownBy(() -> cluster.await(unreplicated.replicatedToAll())).hasMessageContaining("set aside");
+        cluster.await(cluster.await(map(2).put("version", "last")).replicatedToAll());
+
+        cluster.await(cluster.node(2).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
+        assertThat(map(2).get("kept")).hasValue("unreplicated");
+    }
+
+    @Test
+    @Tag("slow")
+    void afterAFullStopOldVolumesGiveWayToOneThatIsCurrent() {
+        start(ofHours(1));
+        stop(2, 4, 5);
+        removeMalloryAndReplacePods(2);
+        cluster.runFor(ofMinutes(65));
+        stop(0, 1, 3);
+
+        for (int node : new int[] {4, 5, 0}) cluster.start(node);
+        cluster.await(cluster.node(0).initialSync(ofMinutes(2)));
+        map(0).put("meanwhile", "v");
+        replace(0);
+        cluster.start(3);
+
+        assertAllHave(3, "kept", "version", "meanwhile");
+        assertThat(nodesThatSetAside()).containsExactly(0, 4, 5);
+    }
+
+    @Test
+    @Tag("slow")
+    void aFullStopDoesNotCountAsASeparation() {
+        start(SEPARATION);
+        stop(0, 1, 2, 5);
+        cluster.runFor(ofMinutes(1));
+        stop(3, 4);
+        cluster.runFor(ofDays(30));
+
+        for (int node = 4; node >= 2; node--) {
+            cluster.start(node);
+            cluster.runFor(ofSeconds(3));
+        }
+        cluster.runFor(ofSeconds(30));
+
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+
+    @ParameterizedTest(name = "the old one ran for {0} minutes")
+    @ValueSource(ints = {0, 15})
+    @Tag("slow")
+    void aVolumeOfAnEarlierInstallationIsSetAside(int minutes) {
+        start(SEPARATION);
+        cluster.runFor(ofMinutes(minutes));
+        stop(0, 1, 2, 3, 4, 5);
+        cluster.runFor(ofSeconds(1));
+        cluster.await(cluster.start(0).initialSync(ofMinutes(2)));
+        map(0).put("kept", "replicated");
+
+        cluster.start(2);
+
+        assertAllHave(0, "kept");
+        assertThat(nodesThatSetAside()).containsExactly(2);
+    }
+
+    @Test
+    @Tag("slow")
+    void podsThatStartAClusterOfTheirOwnInAPartitionMergeWithTheOldOne() {
+        start(SEPARATION);
+        stop(3, 4, 5);
+        removeMalloryAndReplacePods(2);
+        cluster.runFor(BEYOND);
+        stop(0, 1);
+        Fault partition = cluster.partition(2);
+        cluster.start(0);
+        cluster.start(1);
+        cluster.await(cluster.node(0).initialSync(ofMinutes(2)));
+        map(0).put("apart", "v");
+        cluster.runFor(ofMinutes(2));
+
+        partition.heal();
+        cluster.runFor(ofMinutes(1));
+
+        assertAllHave(0, "kept", "version", "apart");
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void aLoneMemberWhoseClockJumpsAheadGivesWayToTheOthers() {
+        start(SEPARATION);
+        stop(3, 4, 5);
+        Fault partition = cluster.partition(2);
+        removeMalloryAndReplacePods(2);
+        cluster.simulation().setWallOffset(cluster.host(2), ofDays(400).toMillis());
+        cluster.runFor(ofMinutes(1));
+
+        partition.heal();
+        cluster.eventually("it gives way", ofMinutes(2), () -> !nodesThatSetAside().isEmpty());
+
+        assertAllHave(0, "kept", "version");
+        assertThat(nodesThatSetAside()).doesNotContain(0, 1);
+    }
+
+    @Test
+    @Tag("slow")
+    void oneWrongClockAmongConnectedMembersShortensNothing() {
+        start(SEPARATION);
+        stop(5);
+        cluster.simulation().setWallOffset(cluster.host(2), ofDays(400).toMillis()); // the first by name
+        removeMalloryAndReplacePods(2);
+
+        cluster.await(cluster.start(5).initialSync());
+
+        assertAllHave(0, "kept", "version");
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void ifMemoryIsShortHealthAndTheStatusShowTheSeparationThatHolds() {
+        start(ofDays(4));
+        stop(0, 3, 4, 5);
+        assertThat(cluster.node(1).state().status().maxSeparation()).isEqualTo(ofDays(4));
+
+        // A heap of 64 MiB remembers a quarter of a million deletes.
+        for (int second = 0; second < 100; second++) {
+            for (int i = 0; i < 3_000; i++) map(2).remove(second + "-" + i);
+            cluster.runFor(ofSeconds(1));
+        }
+
+        assertThat(cluster.node(1).state().status().maxSeparation()).isBetween(ofSeconds(60), ofSeconds(100));
+        assertThat(cluster.node(1).health().has(NodeHealth.Kind.SEPARATION_SHORTENED))
+                .isTrue();
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+}
