@@ -43,6 +43,7 @@ final class MemberUpdates {
     private final LinkedHashMap<String, Tombstone> tombstones = new LinkedHashMap<>();
     private final LinkedHashSet<MemberState> aliveWithHistory = new LinkedHashSet<>(); // least recently changed first
     private long version;
+    boolean wasLastDepartureAssumed; // neither the member nor an operator has confirmed it
 
     MemberUpdates(MembershipContext context, SeedList seeds) {
         this.context = context;
@@ -209,6 +210,7 @@ final class MemberUpdates {
 
     private void markLeft(MemberState state, Member departed, Update.Left left, @Nullable Address receivedFrom) {
         Member before = state.member;
+        wasLastDepartureAssumed = left.cause() == Cause.REAPED || left.cause() == Cause.UNLISTED;
         replace(state, departed.withStatus(Status.LEFT, left.incarnation()));
         state.provenance = context.provenance(state.provenance.from(), left.hops());
         publishChange(

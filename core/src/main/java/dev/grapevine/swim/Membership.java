@@ -324,6 +324,17 @@ public final class Membership {
         return seeds.isJoining();
     }
 
+    /**
+     * Returns whether this node is alone only because it has given up the others, while some seed may still be one. It cannot
+     * tell that from a partition.
+     */
+    public boolean isCutOffFromSeeds() {
+        return liveMembers() == 1
+                && (memberUpdates.wasLastDepartureAssumed || hasPartialView())
+                && !seeds.isJoining()
+                && (seeds.hasSilentSeed() || seeds.provided.listsUnreachablePeer());
+    }
+
     /** Returns whether this node has yet to meet a majority of its seeds, or of the peers that it had before a restart. */
     public boolean hasStartedInMinority() {
         return seeds.hasStartedInMinority();

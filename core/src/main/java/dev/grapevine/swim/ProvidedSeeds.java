@@ -130,6 +130,11 @@ final class ProvidedSeeds {
                 : listed.stream().filter(address -> !isJoined(address)).sorted().toList();
     }
 
+    /** Returns whether a listed peer is no live member. Where the providers tell which are ready, the others may be starting. */
+    boolean listsUnreachablePeer() {
+        return (ready.isEmpty() ? seeds.keySet() : ready).stream().anyMatch(name -> isUnjoined(addresses(name)));
+    }
+
     // Whoever is listed later is a newcomer, for which a running node must not wait.
     private void noteIfAccountedFor() {
         wasAccountedFor |= isInUse && !isSilent();

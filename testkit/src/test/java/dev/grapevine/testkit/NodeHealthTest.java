@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeHealthTest {
     private static boolean allHealthy(SimulatedCluster cluster) {
@@ -191,6 +192,25 @@ class NodeHealthTest {
         cluster.always("current", ofSeconds(10), () -> last.health().isCurrent());
         last.close();
         assertThat(last.health().status()).isEqualTo(Status.DOWN);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNodeThatHasGivenUpAllOthersStaysIsolatedWhileItsSeedsAreSilent(boolean hasPartialView) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.settings(index -> {
+                Grapevine.Builder builder = Grapevine.builder("node-" + index).reapFailedAfter(ofSeconds(30));
+                return hasPartialView ? builder.partialView() : builder;
+            });
+            cluster.awaitJoined();
+            Grapevine alone = cluster.node(2);
+            Fault partition = cluster.partition(2);
+            cluster.runFor(ofSeconds(30));
+            cluster.always("isolated", ofSeconds(600), () -> alone.health().has(Kind.ISOLATED));
+            if (!hasPartialView) assertThat(alone.health().staleness()).isGreaterThanOrEqualTo(ofSeconds(630));
+            partition.heal();
+            cluster.eventually("healthy", ofSeconds(60), () -> allHealthy(cluster));
+        }
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)

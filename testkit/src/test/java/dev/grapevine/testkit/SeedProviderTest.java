@@ -9,6 +9,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Ring;
 import dev.grapevine.SeedProvider;
+import dev.grapevine.membership.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -56,6 +57,25 @@ class SeedProviderTest {
             assertThat(registry.rows)
                     .hasSize(4)
                     .doesNotContain(cluster.node(0).address().toString());
+        }
+    }
+
+    @Test
+    void aNodeWhosePeersWereReplacedDuringAPartitionStillSaysThatItIsIsolated() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
+            cluster.seedProvider(registry);
+            cluster.awaitJoined();
+            cluster.runFor(ofSeconds(30));
+            Grapevine alone = cluster.node(0);
+            cluster.partition(0);
+            cluster.node(1).close();
+            Grapevine successor = cluster.add();
+            cluster.runFor(ofMinutes(10));
+            assertThat(alone.members()).noneMatch(member -> member.status() == Status.FAILED);
+            assertThat(alone.health().has(NodeHealth.Kind.ISOLATED)).isTrue();
+
+            successor.close();
+            cluster.eventually("it is the whole cluster", ofMinutes(1), () -> alone.health().isCurrent());
         }
     }
 

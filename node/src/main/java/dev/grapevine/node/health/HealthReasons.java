@@ -32,6 +32,10 @@ public final class HealthReasons {
             Kind.ISOLATED,
             "no other member responds: start them or repair the network, or if they are gone for good, remove them with grapevine force-leave");
 
+    static final Reason CUT_OFF_FROM_SEEDS = of(
+            Kind.ISOLATED,
+            "no seed responds, and all other members were given up: start them or repair the network, or if they are gone for good, correct the seeds");
+
     static final Reason QUARANTINED = of(
             Kind.ISOLATED,
             "it was declared failed repeatedly, and rejoins once it has been steady for a while: look for pauses and packet loss");

@@ -166,7 +166,10 @@ public final class MachineHealth {
         Membership membership = machine.membership();
         Member holder = membership.conflictingMember();
         Reason reason = holder == null ? disconnected(membership) : null;
-        long asOfNanos = staleness.currentAsOfNanos();
+        // The tracker takes a node without other members for the whole cluster.
+        long asOfNanos = HealthReasons.CUT_OFF_FROM_SEEDS.equals(reason) && !membership.hasPartialView()
+                ? Math.min(currentAsOfNanos, machine.nowNanos())
+                : staleness.currentAsOfNanos();
         if (membership.self() != self) self = membership.self();
         if (!hasSynced) hasSynced = machine.isReady();
         updateQuorum(membership);
@@ -192,7 +195,8 @@ public final class MachineHealth {
         if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
         if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
         if (membership.isJoining()) return HealthReasons.NOT_JOINED;
-        return staleness.hasLostAllPeers() ? HealthReasons.ISOLATED : null;
+        if (staleness.hasLostAllPeers()) return HealthReasons.ISOLATED;
+        return membership.isCutOffFromSeeds() ? HealthReasons.CUT_OFF_FROM_SEEDS : null;
     }
 
     /** Returns whether another member has this node's name. Thread-safe. */
