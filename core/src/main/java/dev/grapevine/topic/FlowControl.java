@@ -195,7 +195,10 @@ final class FlowControl {
     private long behindSinceNanos(PublisherLog log, PublisherLog.Link link) {
         if (link.ackedUpTo() >= log.highest) return context.nowNanos;
         PublisherLog.Retained unacked = log.retained.get(link.ackedUpTo() + 1);
-        long linkedNanos = context.peer(link.peer).createdNanos;
+        PeerLink peer = context.peer(link.peer);
+        // Otherwise each dead member that takes the place of another would hold the publisher back anew.
+        if (peer.isSilentReplacement()) return context.nowNanos - TopicProtocol.CUT_OFF_NANOS;
+        long linkedNanos = peer.createdNanos;
         return unacked == null ? linkedNanos : Math.max(linkedNanos, unacked.receivedNanos);
     }
 }

@@ -71,6 +71,8 @@ final class PeerLink {
     int lazyDeferrals; // for how many intervals they have been held back
     long retryNanos = Long.MAX_VALUE; // when to ask for overdue acks
     long rttNanos = Long.MAX_VALUE; // the latest RTT
+    long heardNanos = Long.MIN_VALUE / 2; // when its last message arrived
+    long replacedNanos = Long.MIN_VALUE / 2; // when it became a neighbor in place of a failed one
 
     final Set<PublisherLog> acksDue = new LinkedHashSet<>(); // with batches received since this node's last ack
     int unackedBatches;
@@ -162,6 +164,17 @@ final class PeerLink {
         release(id);
         inFlight.put(id, batch);
         bytesInFlight += batch.bytes;
+    }
+
+    /** Returns for how long the peer has sent nothing while batches were in flight. */
+    long silentNanos() {
+        if (inFlight.isEmpty()) return 0;
+        return context.nowNanos - Math.max(heardNanos, inFlight.values().iterator().next().sentNanos);
+    }
+
+    /** Returns whether it has lately replaced a failed neighbor and has sent nothing since, so it may have failed with that one. */
+    boolean isSilentReplacement() {
+        return heardNanos < replacedNanos && context.nowNanos - replacedNanos < TopicProtocol.CUT_OFF_NANOS;
     }
 
     /** Returns the batches in flight, oldest first. */

@@ -181,8 +181,9 @@ final class PublishQueue {
         int children = 0;
         int withRoom = 0;
         for (PublisherLog.Link link : log.links()) {
-            if (link.child) children++;
-            if (link.child && sender.hasRoom(link.peer)) withRoom++;
+            if (!link.child || log.isReliable() && sender.isSilent(link.peer)) continue;
+            children++;
+            if (sender.hasRoom(link.peer)) withRoom++;
         }
         // The first batch builds the tree. Without this wait, the next ones would be announced one by one.
         boolean awaitsTree = children == 0

@@ -30,6 +30,12 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         return link == null || !link.isWindowFull();
     }
 
+    /** Returns whether a child has answered neither pushes nor probes for as long as a member may hold a publisher back. */
+    boolean isSilent(Address child) {
+        PeerLink link = context.peers.get(child);
+        return link != null && link.silentNanos() >= TopicProtocol.CUT_OFF_NANOS;
+    }
+
     /** Pushes a retained batch to a child, now or when its window has room. */
     void push(PublisherLog log, long number, Address to) {
         PeerLink link = context.peer(to);
@@ -95,6 +101,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
             pending.isFiltered = !next.isRequested() && runs.lacks(TopicFilter.ALL);
             transmit(log, batch, runs, link, pending, next.isRequested());
             link.add(next.id(), pending);
+            if (log.isReliable() && !next.isRequested()) GossipFallback.schedule(context);
             if (pending.dueNanos < link.retryNanos) retryAt(link, pending.dueNanos);
         }
     }

@@ -58,7 +58,8 @@ final class TopicContext {
         REPORT_TRANSIT,
         SWEEP,
         DRAIN,
-        COMPARE
+        COMPARE,
+        CHECK_CHILDREN
     }
 
     final String self;

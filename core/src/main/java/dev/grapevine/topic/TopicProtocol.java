@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.SelfChanged;
+import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Drainable;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
@@ -37,6 +38,7 @@ import java.util.function.LongPredicate;
  * <li>A node that sees a gap requests the missing batches from its parent immediately.
  * <li>A node that gets a batch by another path notifies its parent immediately. Nodes do not push to peers that are
  *     known to have a batch.
+ * <li>While a child is silent, its parent also announces to random members; see {@link GossipFallback}.
  * <li>Anti-entropy repairs whatever else was missed and serves late joiners.
  * <li>A push omits the topics that nobody behind its link subscribes to; see {@link Interests}.
  * </ul>
@@ -61,6 +63,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     private final FlowControl flow;
     private final Sender sender;
     private final Acks acks;
+    private final GossipFallback fallback;
     private final BroadcastTree tree;
     private final PublishQueue publishQueue;
 
@@ -77,6 +80,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         backfill = new Backfill(context);
         interests = new Interests(context);
         store = new MessageStore(context, backfill);
+        fallback = new GossipFallback(context);
         outages = new OutageTracker(context);
         flow = new FlowControl(context);
         acks = new Acks(context, flow);
@@ -250,7 +254,13 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             tree.neighborDown(address);
             context.neighbors.add(address);
         }
+        List<Address> neighborsBefore = member.status() == Status.FAILED && context.neighbors.contains(address)
+                ? List.copyOf(context.neighbors)
+                : List.of();
         context.topology.update(member, before, context.node(), context.neighbors, tree::neighborDown);
+        if (!neighborsBefore.isEmpty() && !context.logs.isEmpty())
+            for (Address neighbor : context.neighbors)
+                if (!neighborsBefore.contains(neighbor)) context.peer(neighbor).replacedNanos = context.nowNanos;
         if (context.joinedNanos == Long.MAX_VALUE && !context.neighbors.isEmpty())
             context.joinedNanos = context.nowNanos;
         if (!member.isLive() || restarted) publishQueue.onLeft(member.name());
@@ -298,6 +308,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                     publishQueue.sweep();
                 }
                 case Task.DRAIN -> {}
+                case Task.CHECK_CHILDREN -> fallback.check();
                 case Task.COMPARE -> {
                     if (!gapRepair.isActive()) continue;
                     for (Address peer : context.node().samplePeers(1))
@@ -311,6 +322,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     // ---- messages
 
     private void onMessage(Address from, TopicMessage message) {
+        if (context.peers.get(from) instanceof PeerLink link) link.heardNanos = context.nowNanos;
         switch (message) {
             case TopicMessage.Payload payload -> onPayload(from, payload);
             case TopicMessage.Announce(Urgency urgency, List<Available> available) -> {
