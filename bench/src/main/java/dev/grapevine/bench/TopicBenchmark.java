@@ -23,7 +23,7 @@ public class TopicBenchmark extends Microbenchmark {
             2,
             false,
             new Batch(
-                    new Position(1_000, 1_000, 384_000),
+                    new Position(1_000, 1_000, 384_000, -1),
                     Runs.of(List.of(new Run("topic", 1_000, Messages.of(new byte[128]))))));
     private final TopicMessage ack =
             new TopicMessage.Ack(List.of(new TopicMessage.Acked(SOURCE.key(), 1_000, List.of(), 1 << 24, List.of())));

@@ -17,7 +17,8 @@ public record Batch(Position end, Runs runs) implements Encodable {
     /** Returns the batch that follows {@code start}. */
     static Batch after(Position start, Runs runs) {
         long offset = start.offset() + OVERHEAD_BYTES + runs.fullBytes();
-        return new Batch(new Position(start.number() + 1, start.sequence() + runs.count(), offset), runs);
+        long topics = TopicSummary.with(start.topics(), runs);
+        return new Batch(new Position(start.number() + 1, start.sequence() + runs.count(), offset, topics), runs);
     }
 
     /** Returns its number, from 1. */
@@ -27,7 +28,8 @@ public record Batch(Position end, Runs runs) implements Encodable {
 
     /** Returns where the previous batch ends. */
     Position start() {
-        return new Position(end.number() - 1, end.sequence() - runs.count(), Math.max(0, end.offset() - weight()));
+        return new Position(
+                end.number() - 1, end.sequence() - runs.count(), Math.max(0, end.offset() - weight()), end.topics());
     }
 
     /**

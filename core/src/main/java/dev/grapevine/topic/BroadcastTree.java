@@ -177,7 +177,7 @@ final class BroadcastTree {
             long skipped = Math.max(0, number - context.reorderWindow);
             store.skip(
                     log,
-                    new Position(skipped, skipped, 0),
+                    new Position(skipped, skipped, 0, TopicSummary.ALL),
                     List.of()); // no loss is reported, so only the number matters
             // Unless this node has just joined, it may have missed earlier batches. Requesting the previous one shows
             // whether it has.

@@ -562,8 +562,8 @@ final class GapRepair {
         log.onEvicted(publishedNanos, suspendedNanos);
         if (last.number() > log.highest) log.lossReportedNanos = context.nowNanos;
         if (publishedNanos <= log.sinceNanos) store.skip(log, last, gone.ends());
-        else if (publishedNanos < context.joinedNanos) store.skipFromBeforeJoin(log, last, gone.ends());
-        else store.reportLostUpTo(log, last, gone.ends());
+        else if (publishedNanos < context.joinedNanos) store.skipFromBeforeJoin(log, last, gone.ends(), publishedNanos);
+        else store.reportLostUpTo(log, last, gone.ends(), publishedNanos);
     }
 
     // Anti-entropy would find the other reporters too, but under load the buffers turn over many times meanwhile.

@@ -163,7 +163,8 @@ final class MessageStore {
                         context.nowNanos));
             } else if (log.isReliable()) {
                 log.skippedUpTo = Math.max(log.skippedUpTo, number);
-                context.publishLost(log.publisher, run.topic(), run.firstSequence(), run.lastSequence());
+                context.publishLost(
+                        log.publisher, run.topic(), run.firstSequence(), run.lastSequence(), batch.publishedNanos);
             }
         }
         if (isFiltered)
@@ -174,11 +175,15 @@ final class MessageStore {
 
     // ---- loss
 
-    /** Reports the missing batches up to {@code last} as lost, and continues after them. */
-    void reportLostUpTo(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends) {
+    /** Reports the missing batches up to {@code last}, which were published by that time, as lost, and continues after them. */
+    void reportLostUpTo(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends, long publishedNanos) {
         context.progress++;
         CoverageProbe.BATCHES_LOST.hit();
-        log.sequences.onLost(log.missingUpTo(last));
+        log.sequences.onLost(
+                log.missingUpTo(last),
+                log.contiguous(),
+                last,
+                Math.min(publishedNanos, log.missingPublishedByNanos(last)));
         continueAfter(log, last, ends);
     }
 
@@ -188,16 +193,17 @@ final class MessageStore {
      */
     private void skipGapUpTo(PublisherLog log, Position last) {
         PublisherLog.Retained next = log.retained.get(last.number() + 1);
-        if (next != null && next.publishedNanos < context.joinedNanos) skipFromBeforeJoin(log, last, List.of());
-        else reportLostUpTo(log, last, List.of());
+        if (next != null && next.publishedNanos < context.joinedNanos)
+            skipFromBeforeJoin(log, last, List.of(), next.publishedNanos);
+        else reportLostUpTo(log, last, List.of(), context.nowNanos);
     }
 
     /** Batches from before this node joined are no loss, unless they leave a hole after one that it has received. */
-    void skipFromBeforeJoin(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends) {
+    void skipFromBeforeJoin(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends, long publishedNanos) {
         Position gapEnd = log.gapEnd();
         if (!log.gapFollowsMessage())
             skip(log, gapEnd != null && gapEnd.number() < last.number() ? gapEnd : last, ends);
-        if (log.contiguousUpTo() < last.number()) reportLostUpTo(log, last, ends);
+        if (log.contiguousUpTo() < last.number()) reportLostUpTo(log, last, ends, publishedNanos);
     }
 
     /** Continues after {@code last} without reporting a loss. */

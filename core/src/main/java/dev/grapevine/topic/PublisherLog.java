@@ -140,7 +140,7 @@ final class PublisherLog {
         sequences = new TopicSequences(context, publisher);
         this.publisher = publisher;
         key = publisher.key();
-        contiguous = new Position(0, 0, 0);
+        contiguous = new Position(0, 0, 0, TopicSummary.EMPTY);
         local = context.isLocal(publisher);
         touchedNanos = context.nowNanos;
         newestNanos = publishedNanos;
@@ -265,10 +265,21 @@ final class PublisherLog {
         return missing;
     }
 
+    private long lastMissingUpTo(Position last) {
+        long number = last.number();
+        while (outOfOrder.containsKey(number)) number--;
+        return number;
+    }
+
+    /** Returns a time by which the missing batches up to {@code last} had been published: that of the next retained one. */
+    long missingPublishedByNanos(Position last) {
+        Map.Entry<Long, Retained> next = retained.higherEntry(lastMissingUpTo(last));
+        return next == null ? context.nowNanos : next.getValue().publishedNanos;
+    }
+
     /** Skips all missing batches up to {@code last}, of which a peer may know where topics end. */
     void skipTo(Position last, List<TopicMessage.TopicEnd> ends) {
-        long lastMissing = last.number();
-        while (outOfOrder.containsKey(lastMissing)) lastMissing--;
+        long lastMissing = lastMissingUpTo(last);
         if (lastMissing > contiguousUpTo()) skippedUpTo = Math.max(skippedUpTo, lastMissing);
         highest = Math.max(highest, last.number());
         while (!outOfOrder.isEmpty() && outOfOrder.firstKey() <= last.number())

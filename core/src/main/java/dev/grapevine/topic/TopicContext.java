@@ -241,10 +241,10 @@ final class TopicContext {
     }
 
     /** Reports lost messages, if this node subscribes to their topic. */
-    void publishLost(PublisherId publisher, String topic, long first, long last) {
+    void publishLost(PublisherId publisher, String topic, long first, long last, long publishedNanos) {
         if (!subscribed.contains(TopicFilter.bucket(topic))) return;
         lost += last - first + 1;
-        publish(new TopicEvent.Lost(publisher, topic, first, last));
+        publish(new TopicEvent.Lost(publisher, topic, first, last, publishedNanos));
     }
 
     // ---- adaptive timeouts

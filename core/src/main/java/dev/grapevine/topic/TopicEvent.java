@@ -2,6 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
+import java.util.List;
 
 /** Events on topics. */
 public sealed interface TopicEvent extends Event {
@@ -47,11 +48,29 @@ public sealed interface TopicEvent extends Event {
     /** A member has held a publisher back for too long. Until it catches up, it may lose messages. */
     record CutOff(PublisherId publisher, Address member) implements TopicEvent {}
 
-    /** Messages {@code first..last} will not arrive, because no member retains them any more. */
-    record Lost(PublisherId publisher, String topic, long first, long last) implements TopicEvent {}
+    /**
+     * Messages {@code first..last} will not arrive, because no member retains them any more.
+     *
+     * @param publishedNanos when they had been published at the latest, on this node's monotonic clock
+     */
+    record Lost(PublisherId publisher, String topic, long first, long last, long publishedNanos)
+            implements TopicEvent {}
 
-    /** So many messages will not arrive, and nobody has told this node their topics. */
-    record LostOnUnknownTopics(PublisherId publisher, long count) implements TopicEvent {}
+    /**
+     * So many messages will not arrive, and nobody has told this node their topics.
+     *
+     * @param publishedNanos as in {@link Lost}
+     * @param topics a {@link TopicSummary} of those that the publisher had used by then
+     * @param accounted topics whose later sequence numbers show that none of these messages is theirs
+     */
+    record LostOnUnknownTopics(
+            PublisherId publisher, long count, long publishedNanos, long topics, List<String> accounted)
+            implements TopicEvent {
+        /** Returns whether some of the messages may belong to this topic. */
+        public boolean mayConcern(String topic) {
+            return TopicSummary.mayContain(topics, TopicFilter.bucket(topic)) && !accounted.contains(topic);
+        }
+    }
 
     /**
      * This node was unreachable for so long that its peers no longer know which messages it missed.

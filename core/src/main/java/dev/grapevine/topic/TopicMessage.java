@@ -271,7 +271,7 @@ public sealed interface TopicMessage extends Encodable {
     final class Examples {
         private static final List<Urgency> URGENCIES = List.of(Urgency.values());
         private static final PublisherId PUBLISHER = new PublisherId("-", 0, Guarantee.BEST_EFFORT, 0);
-        private static final Position FIRST = new Position(1, 1, 0);
+        private static final Position FIRST = new Position(1, 1, 0, TopicSummary.ALL);
         private static final List<TopicMessage> ALL = List.of(
                 new Payload(
                         0,

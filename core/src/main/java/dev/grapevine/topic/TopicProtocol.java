@@ -389,6 +389,11 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
 
     // ---- accessors
 
+    /** Returns whether this node had joined the cluster by a time on its monotonic clock. */
+    public boolean hadJoined(long nanos) {
+        return nanos >= context.joinedNanos;
+    }
+
     /** Returns the cumulative counts. */
     public Metrics metrics() {
         return new Metrics(

@@ -4,6 +4,7 @@ import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.TopicEnd;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The last sequence number of each topic in one log, which tells the topics that lost batches belonged to. A loss starts as a
@@ -24,6 +25,7 @@ final class TopicSequences {
     private static final class Last {
         long sequence;
         long number; // of its batch
+        long accountedAfter; // in later batches up to that one, each of its messages was seen or reported
     }
 
     private final TopicContext context;
@@ -32,6 +34,10 @@ final class TopicSequences {
     private boolean hasAllTopics;
     private boolean assignsNumbers;
     private long lost; // messages whose topic is not known yet
+    private long lostAfter; // they are in the batches after this one
+    private long lostUpTo; // and up to this one
+    private long lostTopics; // a TopicSummary
+    private long lostPublishedNanos; // at the latest
     private long skipped; // the same for those that need no report
     private long skippedUpTo; // the last batch with such messages
 
@@ -72,7 +78,9 @@ final class TopicSequences {
         Last last = topics.get(topic);
         boolean isKnown = last != null || hasAllTopics;
         if (last == null) last = add(topic);
-        if (isKnown && missingUpTo > last.sequence) attribute(topic, last, missingUpTo);
+        boolean isAccounted = isKnown
+                && (missingUpTo == last.sequence || missingUpTo > last.sequence && attribute(topic, last, missingUpTo));
+        if (!isAccounted) last.accountedAfter = number;
         last.sequence = sequence;
         last.number = number;
     }
@@ -86,19 +94,27 @@ final class TopicSequences {
         return last;
     }
 
-    private void attribute(String topic, Last last, long missingUpTo) {
+    /** Returns whether the jump in a topic's numbers was reported as a loss. */
+    private boolean attribute(String topic, Last last, long missingUpTo) {
         long missing = missingUpTo - last.sequence;
         if (skipped != 0 && last.number < skippedUpTo) {
             skipped -= missing;
-        } else if (missing <= lost) {
-            lost -= missing;
-            if (lost == 0) context.timers.cancel(new Timer.Attribute(this));
-            context.publishLost(publisher, topic, last.sequence + 1, missingUpTo);
+            return false;
         }
+        if (missing > lost) return false;
+        lost -= missing;
+        if (lost == 0) context.timers.cancel(new Timer.Attribute(this));
+        context.publishLost(publisher, topic, last.sequence + 1, missingUpTo, lostPublishedNanos);
+        return true;
     }
 
-    void onLost(long messages) {
+    /** Notes lost messages between two points of the log, which had been published by that time. */
+    void onLost(long messages, Position start, Position end, long publishedNanos) {
         if (messages <= 0) return;
+        if (lost == 0) lostAfter = start.number();
+        lostUpTo = end.number();
+        lostTopics |= end.topics();
+        lostPublishedNanos = publishedNanos;
         lost += messages;
         context.setIfUnset(new Timer.Attribute(this), context.nowNanos + ATTRIBUTION_NANOS);
     }
@@ -117,9 +133,14 @@ final class TopicSequences {
             context.timers.set(new Timer.Attribute(this), context.nowNanos + ATTRIBUTION_NANOS);
             return;
         }
-        if (!context.subscribed.isEmpty()) {
+        if (TopicSummary.mayContainAny(lostTopics, context.subscribed)) {
+            List<String> accounted = topics.entrySet().stream()
+                    .filter(topic -> topic.getValue().accountedAfter <= lostAfter && topic.getValue().number >= lostUpTo)
+                    .map(Map.Entry::getKey)
+                    .toList();
             context.lost += lost;
-            context.publish(new TopicEvent.LostOnUnknownTopics(publisher, lost));
+            context.publish(
+                    new TopicEvent.LostOnUnknownTopics(publisher, lost, lostPublishedNanos, lostTopics, accounted));
         }
 
         if (log != null) onSkipped(lost, log.contiguousUpTo());

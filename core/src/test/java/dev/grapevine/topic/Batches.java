@@ -9,7 +9,8 @@ final class Batches {
     private Batches() {}
 
     static Position end(long number) {
-        return new Position(number, number, Math.min(number, 1L << 50) * (Batch.OVERHEAD_BYTES + HEADER_BYTES + 3));
+        long offset = Math.min(number, 1L << 50) * (Batch.OVERHEAD_BYTES + HEADER_BYTES + 3);
+        return new Position(number, number, offset, TopicSummary.of(TopicFilter.bucket("t")));
     }
 
     static Batch single(long number, byte[] message) {

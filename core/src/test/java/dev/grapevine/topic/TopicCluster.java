@@ -349,7 +349,7 @@ final class TopicCluster {
             case Effect.Publish<TopicMessage>(Event event) -> {
                 switch ((TopicEvent) event) {
                     case TopicEvent.Delivered delivered -> delivered(node, delivered);
-                    case TopicEvent.Lost(PublisherId publisher, String topic, long first, long last) ->
+                    case TopicEvent.Lost(PublisherId publisher, String topic, long first, long last, long nanos) ->
                         lost += last - first + 1;
                     case TopicEvent.LostOnUnknownTopics unknown -> lost += unknown.count();
                     case TopicEvent.Filtered filtered -> {}

@@ -160,8 +160,8 @@ class TopicProtocolTest {
                 publisher, "t", sequence, new Messages(1, BYTES), from, from.equals(A) ? 0 : 1, nowNanos));
     }
 
-    private static Effect<TopicMessage> lost(PublisherId publisher, long first, long last) {
-        return new Effect.Publish<>(new TopicEvent.Lost(publisher, "t", first, last));
+    private static Effect<TopicMessage> lost(PublisherId publisher, long first, long last, long publishedNanos) {
+        return new Effect.Publish<>(new TopicEvent.Lost(publisher, "t", first, last, publishedNanos));
     }
 
     private static List<Long> sequences(List<? extends Effect<TopicMessage>> effects) {
@@ -332,7 +332,7 @@ class TopicProtocolTest {
         receive(B, payload(1, 0), 0);
         receive(B, payload(10, 0), 2 * MINUTE);
         assertThat(receive(B, Batches.gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE + 1))
-                .contains(lost(REMOTE, 2, 9));
+                .contains(lost(REMOTE, 2, 9, 59_000 * MS + 1));
         PublisherId earlier = new PublisherId("u", 9, Guarantee.RELIABLE, 60_000);
         receive(B, pushed(earlier, 5), 3 * MINUTE);
         assertThat(receive(B, Batches.gone(earlier, Batches.end(4), 200_000, 0), 3 * MINUTE + 1))
@@ -341,7 +341,7 @@ class TopicProtocolTest {
                 new PublisherId("v", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
         receive(B, pushed(uncertainAge, 5), 3 * MINUTE + 2);
         assertThat(receive(B, Batches.gone(uncertainAge, Batches.end(4), 70_000, 500_000), 3 * MINUTE + 3))
-                .contains(lost(uncertainAge, 1, 4));
+                .contains(lost(uncertainAge, 1, 4, 110_000 * MS + 3));
     }
 
     /** The member's clock was stepped forward by an hour, so it treated all messages as expired. */
@@ -359,7 +359,7 @@ class TopicProtocolTest {
     void aLossReportedByASuspendedMemberIsPublishedOnce() {
         Gone gone = Batches.gone(REMOTE, Batches.end(1), 61_000, 3 * 86_400_000);
         for (int i = 0; i < 2; i++) receive(B, gone, 10 * MINUTE);
-        assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(REMOTE, 1, 1));
+        assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(REMOTE, 1, 1, 539_000 * MS));
         tick(10 * MINUTE + 2_000 * MS);
         for (int i = 0; i < 3; i++)
             assertThat(receive(B, gone, 11 * MINUTE)).noneMatch(effect -> effect instanceof Effect.Publish);
@@ -372,7 +372,7 @@ class TopicProtocolTest {
                 .noneMatch(effect -> effect instanceof Effect.Publish);
         receive(C, Batches.gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE);
         assertThat(receive(D, Batches.gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE))
-                .contains(lost(REMOTE, 2, 9));
+                .contains(lost(REMOTE, 2, 9, 59_000 * MS));
         assertThat(receive(B, payload(10, 0), 2 * MINUTE)).contains(delivered(REMOTE, 10, B, 2 * MINUTE));
     }
 
@@ -510,7 +510,8 @@ class TopicProtocolTest {
                 .as("the other neighbors are asked at once")
                 .contains(send(C, new Want(KEY, 2, 2, false)), send(D, new Want(KEY, 2, 2, false)));
         receive(C, gone, 4_000 * MS);
-        assertThat(receive(D, gone, 4_000 * MS)).contains(lost(REMOTE, 3, 6), lost(REMOTE, 9, 12));
+        assertThat(receive(D, gone, 4_000 * MS))
+                .contains(lost(REMOTE, 3, 6, 3_000 * MS), lost(REMOTE, 9, 12, 3_000 * MS));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
@@ -73,5 +74,54 @@ class TopicGapTest {
                 assertThat(subscribers.on(node).lost()).as(node.name()).isEqualTo(stuck);
             }
         }
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aLossOfAnUnknownTopicReachesOnlyTheTopicsThatItMayBelongTo(SimulatedCluster cluster) {
+        List<String> told = new ArrayList<>();
+        for (String name : List.of("lost", "continued", "unused"))
+            cluster.node(1).topic(name, Codec.BYTES).onLost(loss -> told.add(name));
+        for (String name : List.of("lost", "continued"))
+            cluster.node(1).topic(name, Codec.BYTES).onMessage(message -> {});
+        dieWithAGap(cluster, TopicOptions.DEFAULT, "continued", "lost");
+        cluster.runFor(Duration.ofMinutes(2));
+
+        assertThat(told).containsExactly("lost");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void healthReportsALossByWhenItWasPublishedAndNotByTheAgeOfTheNode(SimulatedCluster cluster) {
+        TopicOptions options = TopicOptions.DEFAULT.withRetention(Duration.ofSeconds(10));
+        Subscriber.on(cluster.node(1).topic("t", Codec.BYTES, options));
+        dieWithAGap(cluster, options, "t", "t");
+
+        cluster.eventually(
+                "it is reported", Duration.ofSeconds(15), () -> cluster.node(1).health().has(Kind.MESSAGES_LOST));
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aGapFromBeforeANodeJoinedIsNoAlarmHoweverLongItIsRetained(SimulatedCluster cluster) {
+        TopicOptions options = TopicOptions.DEFAULT.withRetention(Duration.ofMinutes(2));
+        Deployment<Subscriber> subscribers =
+                cluster.deploy(node -> Subscriber.on(node.topic("t", Codec.BYTES, options)));
+        dieWithAGap(cluster, options, "t", "t");
+        cluster.runFor(Duration.ofSeconds(10));
+        Grapevine joiner = cluster.add();
+
+        cluster.always("no alarm", Duration.ofMinutes(2), () -> !joiner.health().has(Kind.MESSAGES_LOST));
+        assertThat(subscribers.on(joiner).lost()).containsExactly(2L);
+    }
+
+    /** Node 0 publishes three messages and loses power. The second is too large for UDP, and reaches nobody. */
+    private static void dieWithAGap(SimulatedCluster cluster, TopicOptions options, String around, String lost) {
+        Grapevine publisher = cluster.node(0);
+        publisher.topic(around, Codec.BYTES, options).publish(new byte[1]);
+        cluster.runFor(Duration.ofSeconds(5));
+        cluster.simulation().network().partition(new Partition.Groups(new int[] {1}), Partition.Scope.TCP);
+        publisher.topic(lost, Codec.BYTES, options).publish(new byte[20_000]);
+        cluster.runFor(Duration.ofNanos(100_000));
+        publisher.topic(around, Codec.BYTES, options).publish(new byte[1]);
+        cluster.runFor(Duration.ofMillis(50));
+        cluster.powerOff(0);
     }
 }

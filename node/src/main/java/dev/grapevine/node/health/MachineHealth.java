@@ -2,7 +2,6 @@ package dev.grapevine.node.health;
 
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Reason;
-import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
@@ -31,13 +30,6 @@ import org.jspecify.annotations.Nullable;
  * event loop. Staleness is computed from the reader's clock, so it grows while the loop is stuck too.
  */
 public final class MachineHealth {
-    /**
-     * A loss that is reported this early is a gap in the replay from before the node's start, and no fault: the retention,
-     * 5 s for the join and the sweep, and the 10 s for which the node tries to learn a gap's topic.
-     */
-    private static final long REPLAY_NANOS =
-            TopicOptions.DEFAULT.retention().plusSeconds(5 + 10).toNanos();
-
     private static final long REFUSAL_NANOS = 60_000_000_000L; // the time within which a report must end
 
     private record Refused(String message, long untilNanos) {}
@@ -113,13 +105,14 @@ public final class MachineHealth {
             case PeerRefused refused when refused.isDialed() -> onRefused(refused.address(), refused.message());
             case RuntimeEvent.TlsFailed failed when failed.isDialed() -> onRefused(failed.peer(), failed.message());
             case StateEvent.Diverged diverged -> losses.add(HealthReasons.diverged(diverged));
+            // A gap in what a node replays from before it joined is no fault.
             case TopicEvent.Lost lost
-            when machine.nowNanos() > REPLAY_NANOS ->
+            when machine.topics().hadJoined(lost.publishedNanos()) ->
                 losses.add(HealthReasons.lost(
                         List.of(lost.topic()),
                         "messages from " + lost.publisher().origin() + " on topic " + lost.topic()));
             case TopicEvent.LostOnUnknownTopics lost
-            when machine.nowNanos() > REPLAY_NANOS ->
+            when machine.topics().hadJoined(lost.publishedNanos()) ->
                 losses.add(HealthReasons.lost(
                         List.of(), "messages from " + lost.publisher().origin()));
             case TopicEvent.Missed missed -> losses.add(HealthReasons.lost(List.of(), "any messages of its outage"));

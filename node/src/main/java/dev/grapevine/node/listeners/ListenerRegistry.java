@@ -151,7 +151,8 @@ public final class ListenerRegistry implements NodeHealth.Check {
     }
 
     private static boolean concerns(Event event, String topic) {
-        return topic.equals(topicOf(event)) || concernsAllTopics(event);
+        if (event instanceof TopicEvent.LostOnUnknownTopics lost) return lost.mayConcern(topic);
+        return topic.equals(topicOf(event)) || event instanceof TopicEvent.Missed;
     }
 
     private static @Nullable String topicOf(Event event) {
@@ -160,7 +161,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
         return event instanceof SkippedMessages skipped ? skipped.topic() : null;
     }
 
-    private static boolean concernsAllTopics(Event event) {
+    private static boolean mayConcernAnyTopic(Event event) {
         return event instanceof TopicEvent.Missed || event instanceof TopicEvent.LostOnUnknownTopics;
     }
 
@@ -199,7 +200,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
         for (Subscriber subscriber : subscribers) offer(subscriber, event);
         String topic = topicOf(event);
         if (topic != null) offer(byTopic.getOrDefault(topic, List.of()), event);
-        else if (concernsAllTopics(event)) for (List<Subscriber> all : byTopic.values()) offer(all, event);
+        else if (mayConcernAnyTopic(event)) for (List<Subscriber> all : byTopic.values()) offer(all, event);
     }
 
     private void offer(List<Subscriber> all, Event event) {

@@ -11,7 +11,6 @@ import dev.grapevine.node.listeners.SkippedMessages;
 import dev.grapevine.node.listeners.SubscriberQueue;
 import dev.grapevine.node.metrics.LocalMeters;
 import dev.grapevine.runtime.Spans;
-import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.tracing.Operation;
 import dev.grapevine.wire.Headers;
@@ -119,8 +118,8 @@ final class LocalTopic<T> implements Topic<T> {
     }
 
     private static @Nullable SkippedMessages rangeOf(Event event) {
-        if (event instanceof TopicEvent.Lost(PublisherId publisher, String topic, long first, long last))
-            return new SkippedMessages(publisher, topic, first, last);
+        if (event instanceof TopicEvent.Lost lost)
+            return new SkippedMessages(lost.publisher(), lost.topic(), lost.first(), lost.last());
         return event instanceof SkippedMessages range ? range : null;
     }
 
