@@ -124,4 +124,9 @@ public interface Protocol<M extends Encodable, C> {
     default boolean contains(SequenceRange range) {
         return true;
     }
+
+    /** Returns what to wait for instead of a peer's range, now that {@code latest} is its last one with that source. */
+    default SequenceRange renew(SequenceRange awaited, SequenceRange latest) {
+        return awaited;
+    }
 }

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.stack.SyncMessage.Identity;
 import dev.grapevine.stack.SyncMessage.ProtocolRange;
@@ -19,6 +20,7 @@ import dev.grapevine.stack.SyncMessage.Request;
 import dev.grapevine.stack.SyncMessage.Response;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +63,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
 
     private final Supplier<List<ProtocolRange>> localRanges;
     private final Predicate<ProtocolRange> contains;
+    private final BiFunction<ProtocolRange, SequenceRange, ProtocolRange> renew;
     private final List<Wait> waits = new ArrayList<>();
     private final Set<Identity> inSyncMembers = new LinkedHashSet<>(); // including failed ones
     private final Map<Address, Identity> possiblyInSync = new LinkedHashMap<>(); // they ran beside an in-sync member
@@ -77,8 +81,13 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
      *
      * @param localRanges supplies the ranges of all local protocols
      * @param contains tests whether this node has everything in a range
+     * @param renew see {@link Protocol#renew}
      */
-    InitialSync(Supplier<List<ProtocolRange>> localRanges, Predicate<ProtocolRange> contains) {
+    InitialSync(
+            Supplier<List<ProtocolRange>> localRanges,
+            Predicate<ProtocolRange> contains,
+            BiFunction<ProtocolRange, SequenceRange, ProtocolRange> renew) {
+        this.renew = renew;
         this.localRanges = localRanges;
         this.contains = contains;
     }
@@ -213,15 +222,16 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         // What only a failed member has may be lost, and no later change of it would end the wait for that.
         if (hasFailed(from, context)) return;
         boolean knowsInSyncMember = !response.inSync().isEmpty() || response.knowsPossiblyInSyncMember();
-        Set<Long> sources = new HashSet<>();
-        for (ProtocolRange range : response.ranges()) sources.add(range.range().source());
+        Map<Long, SequenceRange> latest = new HashMap<>(); // by source; never iterated
+        for (ProtocolRange range : response.ranges()) latest.put(range.range().source(), range.range());
         for (Wait wait : waits) {
             Target before = wait.targets.get(from);
             if (before == null && !makeRoom(wait, context)) continue;
             // A later response does not move the target, or a node would never catch up with a busy cluster.
             boolean isNew = before == null || response.isInSync() && !before.isInSync;
             List<ProtocolRange> missing = isNew || before == null ? new ArrayList<>(response.ranges()) : before.missing;
-            missing.removeIf(range -> !sources.contains(range.range().source())); // expired meanwhile
+            missing.removeIf(range -> !latest.containsKey(range.range().source())); // expired meanwhile
+            missing.replaceAll(range -> renew.apply(range, latest.getOrDefault(range.range().source(), range.range())));
             wait.targets.put(from, new Target(response.isInSync(), knowsInSyncMember, missing));
         }
     }

@@ -210,7 +210,7 @@ final class ProtocolDispatcher {
         StateReplica state =
                 new StateReplica(settings.name(), settings.generation(), stateSettings, stateRandom, random.nextLong());
         if (protocols.persistState()) state.enablePersistence();
-        InitialSync initialSync = new InitialSync(this::syncRanges, this::contains);
+        InitialSync initialSync = new InitialSync(this::syncRanges, this::contains, this::renew);
         topics = new Runner<>(
                 "topic",
                 40,
@@ -334,6 +334,13 @@ final class ProtocolDispatcher {
     private boolean contains(SyncMessage.ProtocolRange range) {
         Runner<?, ?> runner = find(range.number());
         return runner == null || runner.protocol.contains(range.range());
+    }
+
+    private SyncMessage.ProtocolRange renew(SyncMessage.ProtocolRange awaited, SequenceRange latest) {
+        Runner<?, ?> runner = find(awaited.number());
+        return runner == null
+                ? awaited
+                : new SyncMessage.ProtocolRange(awaited.number(), runner.protocol.renew(awaited.range(), latest));
     }
 
     /** Returns the protocol of this class. */

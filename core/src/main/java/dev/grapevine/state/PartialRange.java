@@ -5,20 +5,35 @@ import dev.grapevine.protocol.SequenceRange;
 /**
  * Describes the updates beyond a gap to a newcomer. No version can: if their writer has died, the gap may never close.
  *
- * <p>The range begins at the highest version, and its length is the log's digest. That is in its source too, so a newcomer
- * stops waiting for it once the log has changed and can no longer be matched.
+ * <p>The range begins at the highest version, and its length is the log's digest; that of a complete version is 0. The
+ * newcomer has it once it is complete that far, or its log equals the peer's. If the peer's log changes, the newcomer must
+ * match the new one.
  */
 final class PartialRange {
     private PartialRange() {}
 
     static SequenceRange of(OriginLog log) {
         long version = Math.max(log.maxVersion, log.lastVersion());
-        long digest = Integer.toUnsignedLong(OriginLogRegistry.fold(log.digest())) + 1;
-        return new SequenceRange(log.origin.hash() ^ digest, version, version + digest);
+        return new SequenceRange(log.origin.hash(), version, version + digest(log));
     }
 
-    static boolean isContainedIn(OriginLogRegistry logs, SequenceRange range) {
-        OriginLog log = logs.get(range.source() ^ (range.last() - range.first()));
-        return log != null && (log.complete >= range.first() || of(log).equals(range));
+    private static long digest(OriginLog log) {
+        return Integer.toUnsignedLong(OriginLogRegistry.fold(log.digest())) + 1;
+    }
+
+    private static long length(SequenceRange range) {
+        return range.last() - range.first();
+    }
+
+    /** Returns whether a log has a range, which may also be one complete version. */
+    static boolean isContainedIn(OriginLog log, SequenceRange range) {
+        return log.complete >= range.first() || length(range) == digest(log);
+    }
+
+    /** Takes the digest from a later range. The version stays, or a newcomer would never catch up with a busy writer. */
+    static SequenceRange renew(SequenceRange awaited, SequenceRange latest) {
+        return length(awaited) == 0 || length(latest) == 0
+                ? awaited
+                : new SequenceRange(awaited.source(), awaited.first(), awaited.first() + length(latest));
     }
 }

@@ -635,7 +635,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (store.checkpoints.hasPassed(range.source())) return true;
 
         OriginLog log = store.logs.get(range.source());
-        return log == null ? PartialRange.isContainedIn(store.logs, range) : log.complete >= range.last();
+        return log != null && PartialRange.isContainedIn(log, range);
+    }
+
+    @Override
+    public SequenceRange renew(SequenceRange awaited, SequenceRange latest) {
+        return PartialRange.renew(awaited, latest);
     }
 
     /** Returns whether this node will not fetch a peer's range: it is the node state of no member. */

@@ -22,7 +22,8 @@ class InitialSyncTest {
             (self, random) -> new InitialSync(
                     () -> List.of(new ProtocolRange(
                             40, new SequenceRange(7, 1, self.name().endsWith("" + WRITER) ? 2 : 1))),
-                    local -> local.range().last() == 1),
+                    local -> local.range().last() == 1,
+                    (awaited, latest) -> new ProtocolRange(40, latest)),
             3);
 
     @Test
@@ -69,6 +70,21 @@ class InitialSyncTest {
         net.run(3 * SECOND);
 
         assertThat(reply.isDone()).as("it has assumed a cold start").isFalse();
+    }
+
+    @Test
+    void aLaterResponseRenewsWhatIsAwaited() {
+        net.add(2);
+        net.run(SECOND);
+        net.network().packetFilter((from, to) -> false);
+        ProtocolNet.Reply reply = net.submit(1, new SyncCommand.Await(60 * SECOND));
+        for (ProtocolRange range : List.of(ONLY_THE_WRITERS, new ProtocolRange(40, new SequenceRange(7, 1, 1)))) {
+            assertThat(reply.isDone()).isFalse();
+            var inSync =
+                    new SyncMessage.Response(true, List.of(new SyncMessage.Identity("n0", 1)), false, List.of(range), 0);
+            net.inject(1, new Protocol.Input.Received<>(net.address(WRITER), inSync));
+        }
+        assertThat(reply.isDone()).isTrue();
     }
 
     @Test

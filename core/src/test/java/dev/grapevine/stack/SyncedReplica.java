@@ -48,7 +48,8 @@ final class SyncedReplica implements Protocol<SyncedReplica.Message, Command> {
                 () -> state.syncRanges().stream()
                         .map(range -> new ProtocolRange(0, range))
                         .toList(),
-                range -> state.contains(range.range()));
+                range -> state.contains(range.range()),
+                (awaited, latest) -> new ProtocolRange(0, state.renew(awaited.range(), latest)));
     }
 
     @Override

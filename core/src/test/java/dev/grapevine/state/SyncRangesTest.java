@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import static dev.grapevine.state.DrivenReplica.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.state.StateMessage.Delta;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -38,10 +39,32 @@ class SyncRangesTest {
     }
 
     @Test
-    void aRangeThatCanNoLongerMatchIsWithdrawn() {
+    void aRangeThatCanNoLongerMatchIsRenewed() {
         deliver(member, 3);
-        long source = member.replica.syncRanges().getFirst().source();
+        SequenceRange first = member.replica.syncRanges().getLast();
         deliver(member, 5);
-        assertThat(member.replica.syncRanges()).noneMatch(range -> range.source() == source);
+        SequenceRange latest = member.replica.syncRanges().getLast();
+        assertThat(latest.source()).as("or it is withdrawn").isEqualTo(first.source());
+
+        SequenceRange awaited = newcomer.replica.renew(first, latest);
+        deliver(newcomer, 5);
+        assertThat(newcomer.replica.contains(awaited)).isFalse();
+        deliver(newcomer, 3);
+        assertThat(newcomer.replica.contains(awaited)).isTrue();
+    }
+
+    @Test
+    void aRangeIsStillAwaitedWhenItsGapHasClosed() {
+        deliver(member, 3);
+        SequenceRange first = member.replica.syncRanges().getLast();
+        deliver(member, 1, 2, 4);
+        SequenceRange latest = member.replica.syncRanges().getLast();
+        assertThat(latest.source()).as("or it is withdrawn").isEqualTo(first.source());
+
+        SequenceRange awaited = newcomer.replica.renew(first, latest);
+        deliver(newcomer, 1, 2);
+        assertThat(newcomer.replica.contains(awaited)).isFalse();
+        deliver(newcomer, 3);
+        assertThat(newcomer.replica.contains(awaited)).isTrue();
     }
 }
