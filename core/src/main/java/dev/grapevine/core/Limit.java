@@ -100,8 +100,6 @@ public enum Limit {
     WAITING_PULLS(256, 2, Effect.DELAYS),
     /** The peers that pull a member's own writes and whose progress it tracks. */
     FOLLOWERS(64, 2, Effect.DELAYS),
-    /** The keys that may change during a full reconciliation. Beyond it, the reconciliation starts again later. */
-    KEYS_CHANGED_IN_RECONCILIATION(4_096, 3, Effect.DELAYS),
     /** The full reconciliations that a member serves at once. Beyond it, it drops the oldest. */
     RECONCILIATION_SESSIONS(64, 2, Effect.DELAYS),
     /** The bytes after which a message of a full reconciliation takes no further entry. */

@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
  * completed versions and drops the entries that the responder had seen and deleted. A node initiates with one peer at a
  * time. An interrupted session is harmless, because entries are only merged.
  *
+ * <p>By then those versions are as old as the transfer was long, and the peer may have collected the tombstones that
+ * followed. So a long <em>round</em> is followed by another with only the keys that have changed meanwhile, as in the
+ * pre-copy migration of virtual machines (Clark et al., NSDI 2005). Rounds get shorter if the link can carry the writes.
+ *
  * <p>A late or duplicate message can make two sessions look like one, as when either side has restarted. So the initiator
  * adopts versions only from a session that compared the set which it has decoded ({@link Finished#digests}).
  */
@@ -49,6 +53,8 @@ final class FullReconciliation {
     private static final int MAX_BACKOFF_INTERVALS = 64;
     // A choice: more suits lossier links, and leaves a dead peer later.
     private static final int MAX_TIMEOUT_FACTOR = 8;
+    // A choice: deltas make up for such a lag long before a live member's tombstones are collected without it.
+    private static final int LAST_ROUND_INTERVALS = 10;
 
     private final class InitiatorSession {
         final Address peer;
@@ -60,6 +66,9 @@ final class FullReconciliation {
                 new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
         int exchange = -1; // until the differences are known
         OptionalLong peerDigest = OptionalLong.empty(); // of the peer's ids that the requests rely on
+        VersionVector adopted = VersionVector.EMPTY; // the peer's versions in the last round
+        long roundStartNanos = context.nowNanos; // the first round includes the comparison
+        long lastRoundNanos = Long.MAX_VALUE; // how long it took
         int receivedCount;
         boolean isPartial; // there was no memory for some entries
         long pulledNanos;
@@ -68,9 +77,14 @@ final class FullReconciliation {
         InitiatorSession(Address peer) {
             this.peer = peer;
         }
+
+        boolean isFirstRound() {
+            return lastRoundNanos == Long.MAX_VALUE;
+        }
     }
 
     private static final class ResponderSession {
+        final long startNanos;
         long activeNanos;
 
         @Nullable
@@ -78,15 +92,16 @@ final class FullReconciliation {
 
         int creditBytes; // what the peer is ready to take
 
-        final Set<StateKey> changed = new TreeSet<>(); // keys that changed before the first request
+        final ChangedKeys changed = new ChangedKeys(); // since the comparison or the round began
         final Set<Long> digests = new LinkedHashSet<>(); // of the ids, whenever a comparison began with them
         int sentCount;
         long[] missingIds = {}; // ids that the peer listed and this node lacks
 
         @Nullable
-        VersionVector completed; // completed versions at the first request
+        VersionVector completed; // completed versions when the round began
 
         ResponderSession(long nowNanos) {
+            startNanos = nowNanos;
             activeNanos = nowNanos;
         }
 
@@ -104,7 +119,6 @@ final class FullReconciliation {
     private final StateStore store;
     private final SizeLimit limit;
     private final long timeoutNanos;
-    private final int maxChangedKeys; // on either side during a session
     private final IdMap ids;
     private final Reconciler reconciler;
     private final LinkedHashMap<SessionKey, ResponderSession> responderSessions = new LinkedHashMap<>(); // in turn
@@ -122,19 +136,27 @@ final class FullReconciliation {
         this.rounds = rounds;
         store = context.store;
         ids = store.ids;
-        maxChangedKeys = context.limits.get(Limit.KEYS_CHANGED_IN_RECONCILIATION);
         StateSettings settings = context.settings;
         timeoutNanos = 4 * settings.intervalNanos() + settings.transferNanos(CHUNK_BYTES);
         reconciler = new Reconciler(ids, timeoutNanos, context.random);
     }
 
     /** Updates the running sessions after an entry changed. */
-    void onReplaced(StateKey key, Entry before) {
-        if (initiatorSession != null && !isMerging && initiatorSession.changed.size() <= maxChangedKeys)
-            initiatorSession.changed.add(key);
+    void onReplaced(StateKey key, Entry before, Entry after) {
+        if (initiatorSession != null && !isMerging) {
+            // Once the comparison is over, only values can be of interest.
+            if (after.isAbsent() && initiatorSession.exchange >= 0) initiatorSession.changed.remove(key);
+            else initiatorSession.changed.add(key);
+        }
         for (ResponderSession session : responderSessions.values()) {
-            if (session.completed == null && session.changed.size() <= maxChangedKeys) session.changed.add(key);
-            if (session.unsent != null) session.unsent.onReplaced(key, before);
+            UnsentEntries unsent = session.unsent;
+            // Pruning tells the peer nothing. But it changes an id, which the first request may name.
+            boolean isNews = session.completed == null
+                    || !after.hasSiblingsOf(before)
+                    || !after.context().isCoveredBy(before.context()::covers);
+            if (isNews) session.changed.add(key, before.isAbsent() && (unsent == null || !unsent.lists(key)));
+            if (after.isAbsent()) session.changed.onRemoved(key);
+            if (unsent != null) unsent.onReplaced(key, before);
         }
     }
 
@@ -168,8 +190,7 @@ final class FullReconciliation {
 
     /** Requests the entries once the differences are known. */
     private void onDifferences(InitiatorSession session, Effect.Ended ended) {
-        if (ended.method() == Method.NONE
-                || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())) {
+        if (ended.method() == Method.NONE) {
             endSession(true);
             return;
         }
@@ -178,11 +199,14 @@ final class FullReconciliation {
         boolean allOthers = ended.method() == Method.FEW;
         if (!allOthers) session.peerDigest = OptionalLong.of(ended.remoteDigest());
         long[] requestedIds = allOthers ? ids.toArray() : ended.remoteOnly();
-        request(
-                session,
-                allOthers,
-                requestedIds,
-                List.copyOf(session.changed)); // keys that changed after the comparison began
+        List<StateKey> changed = List.copyOf(session.changed); // after the comparison began
+        request(session, allOthers ? Fetch.Scope.ALL_OTHERS : Fetch.Scope.LISTED, requestedIds, changed);
+        session.deadlineNanos += uploadNanos(context.nowNanos - session.roundStartNanos);
+    }
+
+    /** Returns the time to allow for the first request, whose ids take less than half the bytes of the comparison. */
+    private static long uploadNanos(long comparisonNanos) {
+        return 2 * comparisonNanos;
     }
 
     // Grows after failures: under packet loss TCP may need longer than the base timeout, and a late response is
@@ -191,11 +215,11 @@ final class FullReconciliation {
         return context.nowNanos + Backoff.delay(2 * timeoutNanos, failures, MAX_TIMEOUT_FACTOR * timeoutNanos);
     }
 
-    private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
-        session.changed.clear();
+    private void request(InitiatorSession session, Fetch.Scope scope, long[] requestedIds, List<StateKey> keys) {
+        keys.forEach(session.changed::remove);
         session.pulledNanos = context.nowNanos;
         session.deadlineNanos = fetchDeadlineNanos();
-        outbox.send(session.peer, new Fetch(session.exchange, allOthers, requestedIds, keys), true);
+        outbox.send(session.peer, new Fetch(session.exchange, scope, requestedIds, keys), true);
     }
 
     void onMessage(Address from, Entries entries) {
@@ -244,17 +268,17 @@ final class FullReconciliation {
         if (session.receivedCount != finished.sentCount()) return; // a batch was lost with its stream
         if (session.peerDigest.isEmpty())
             session.peerDigest = Arrays.stream(finished.digests()).findFirst();
-        if (context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())
-                || !finished.continues(session.peerDigest.orElse(0))) {
+        if (!finished.continues(session.peerDigest.orElse(0))) {
             endSession(true);
             return;
         }
         VersionVector peerCompleted = finished.completed();
-        session.localOnly.addAll(keys(finished.missingIds()));
+        // Only in the first round has the peer sent whatever else it has for these keys.
+        (session.isFirstRound() ? session.localOnly : session.changed).addAll(keys(finished.missingIds()));
         List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, peerCompleted);
         if (!arrivedMeanwhile.isEmpty()) CoverageProbe.RECONCILIATION_EXTENDED.hit();
-        if (!arrivedMeanwhile.isEmpty()) request(session, false, new long[0], arrivedMeanwhile);
-        else finishSession(session, peerCompleted, finished);
+        if (!arrivedMeanwhile.isEmpty()) request(session, Fetch.Scope.LISTED, new long[0], arrivedMeanwhile);
+        else finishRound(session, peerCompleted, finished);
     }
 
     // Returns the keys that arrived from others meanwhile, with updates that the peer had seen and may have
@@ -267,7 +291,7 @@ final class FullReconciliation {
                 .toList();
     }
 
-    private void finishSession(InitiatorSession session, VersionVector peerCompleted, Finished finished) {
+    private void finishRound(InitiatorSession session, VersionVector peerCompleted, Finished finished) {
         boolean hasMissedTombstones = hasMissedTombstones(finished);
         for (StateKey key : session.localOnly) session.received.putIfAbsent(key, Entry.ABSENT);
         session.received.forEach((key, remote) -> {
@@ -293,11 +317,35 @@ final class FullReconciliation {
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
         store.finishReconciliation(
                 peerCompleted.filter(origin -> context.members.accepts(origin)
+                        && store.isCompleted(origin, session.adopted.get(origin))
                         && !origin.equals(context.nodeStateOrigin)
                         && !origin.equals(context.sharedOrigin)),
                 finished.collected());
-        endSession(hadGap && mayHaveGap());
+        long roundNanos = context.nowNanos - session.roundStartNanos;
+        // If rounds do not get shorter, another peer may have a better link.
+        if (roundNanos > LAST_ROUND_INTERVALS * context.settings.intervalNanos() && roundNanos < session.lastRoundNanos)
+            startNextRound(session, peerCompleted);
+        else endSession(hadGap && mayHaveGap());
         rounds.extend(false);
+    }
+
+    private void startNextRound(InitiatorSession session, VersionVector adopted) {
+        session.adopted = adopted;
+        session.lastRoundNanos = context.nowNanos - session.roundStartNanos;
+        session.roundStartNanos = context.nowNanos;
+        // The peer need not send what has arrived by broadcast, and says which of these entries it does not have.
+        session.received.forEach((key, remote) -> {
+            if (!remote.equals(store.entryOf(key))) session.changed.add(key);
+        });
+        long[] localIds = session.changed.stream()
+                .filter(key -> !store.entryOf(key).isAbsent())
+                .mapToLong(key -> store.entryOf(key).id(key))
+                .toArray();
+        session.changed.clear();
+        session.received.clear();
+        session.localOnly.clear();
+        request(session, Fetch.Scope.CHANGED, localIds, List.of());
+        session.deadlineNanos += session.lastRoundNanos / 2; // for the ids, which are much smaller than their entries
     }
 
     /** Returns whether the peer has collected tombstones of shared entries that this node has not completed. */
@@ -325,26 +373,33 @@ final class FullReconciliation {
 
     void onMessage(Address from, Fetch fetch) {
         ResponderSession session = responderSessions.get(new SessionKey(from, fetch.exchange()));
-        // If too much has changed, the peer retries later. One that asks for all other entries needs no list of
-        // changes.
-        if (session == null
-                || context.limits.isExceeded(Limit.KEYS_CHANGED_IN_RECONCILIATION, session.changed.size())
-                        && !fetch.allOthers()) return;
+        if (session == null || fetch.scope() == Fetch.Scope.CHANGED && session.completed == null) return;
         // A node initiates one session at a time, so it has abandoned any other that it fetched from.
         responderSessions
                 .entrySet()
                 .removeIf(other -> other.getKey().peer().equals(from)
                         && other.getKey().exchange() != fetch.exchange()
                         && other.getValue().completed != null);
-        if (session.completed == null) session.completed = store.logs.vector(log -> log.complete);
-        List<StateKey> keys = new ArrayList<>(fetch.allOthers() ? Set.of() : session.changed);
+        List<StateKey> keys = new ArrayList<>();
+        if (session.completed == null || fetch.scope() == Fetch.Scope.CHANGED) {
+            session.completed = store.logs.vector(log -> log.complete);
+            keys.addAll(session.changed.takeAll());
+        }
+        long[] listed = Arrays.stream(fetch.ids()).sorted().toArray();
+        long[] requestedIds = switch (fetch.scope()) {
+            case LISTED -> listed;
+            case ALL_OTHERS -> {
+                keys.clear();
+                yield ids.localOnly(listed);
+            }
+            case CHANGED -> {
+                keys.removeIf(key -> Arrays.binarySearch(listed, store.entryOf(key).id(key)) >= 0);
+                yield new long[0];
+            }
+        };
         keys.addAll(fetch.keys());
-        session.changed.clear();
-        long[] requestedIds = fetch.allOthers()
-                ? ids.localOnly(fetch.ids())
-                : Arrays.stream(fetch.ids()).sorted().toArray();
         session.unsent = new UnsentEntries(store, session.completed, requestedIds, keys);
-        if (fetch.allOthers()) session.missingIds = ids.remoteOnly(fetch.ids());
+        if (fetch.scope() != Fetch.Scope.LISTED) session.missingIds = ids.remoteOnly(fetch.ids());
         session.creditBytes = PullWindow.MIN_BYTES;
         session.activeNanos = context.nowNanos;
     }
@@ -352,6 +407,7 @@ final class FullReconciliation {
     void onMessage(Address from, PullEntries pull) {
         ResponderSession session = responderSessions.get(new SessionKey(from, pull.exchange()));
         if (session == null) return;
+        if (session.completed == null) reconciler.keepAlive(from, context.nowNanos);
         if (pull.maxBytes() > 0) session.creditBytes = Math.min(pull.maxBytes(), PullWindow.MAX_BYTES);
         session.activeNanos = context.nowNanos;
     }
@@ -373,6 +429,7 @@ final class FullReconciliation {
 
     private boolean hasExpired(ResponderSession session) {
         long sinceNanos = session.isAwaited() ? Math.max(session.activeNanos, repaidNanos) : session.activeNanos;
+        if (session.completed == null) sinceNanos += uploadNanos(session.activeNanos - session.startNanos);
         return context.nowNanos - sinceNanos > 2 * MAX_TIMEOUT_FACTOR * timeoutNanos;
     }
 
@@ -452,10 +509,11 @@ final class FullReconciliation {
         store.indexIds();
         perform(reconciler.onMessage(from, message, context.nowNanos));
         ResponderSession session = responderSessions.get(new SessionKey(from, message.exchange()));
-        if (session != null
-                && session.completed == null
-                && message.beginsComparison()
-                && session.digests.size() < Finished.MAX_DIGESTS) session.digests.add(ids.digest());
+        if (session == null || session.completed != null) return;
+        session.activeNanos = context.nowNanos;
+        if (!message.beginsComparison()) return;
+        session.changed.keepAll();
+        if (session.digests.size() < Finished.MAX_DIGESTS) session.digests.add(ids.digest());
     }
 
     long nextDeadlineNanos() {
@@ -466,6 +524,10 @@ final class FullReconciliation {
 
     /** @param isArriving whether a message from a peer has arrived in part */
     void tick(Predicate<Address> isArriving) {
+        if (initiatorSession != null
+                && context.nowNanos >= reconciler.nextDeadlineNanos()
+                && isArriving.test(initiatorSession.peer))
+            outbox.sendBulk(initiatorSession.peer, new PullEntries(reconciler.extend(context.nowNanos), 0), true);
         perform(reconciler.tick(context.nowNanos));
         InitiatorSession session = initiatorSession;
         if (session == null || context.nowNanos < session.deadlineNanos) return;

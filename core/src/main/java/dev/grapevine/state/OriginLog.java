@@ -5,6 +5,7 @@ import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Hash;
 import java.util.Collections;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -109,11 +110,25 @@ final class OriginLog {
      */
     void advance(long from, long to, long required) {
         if (from <= maxVersion) advance(to, required);
-        else if (required <= to && !Limit.BUFFERED_RANGES.crossedIf(bufferedRanges.size() >= maxBufferedRanges)) {
-            if (bufferedRanges.isEmpty()) bufferedRanges = new TreeMap<>();
-            CoverageProbe.UPDATES_OUT_OF_ORDER.hit();
-            bufferedRanges.merge(from, to, Math::max);
-        }
+        else if (required <= to) buffer(from, to);
+        takeBufferedRanges();
+    }
+
+    /** Adjacent ranges are joined, so that any number of broadcasts can wait behind one gap. */
+    private void buffer(long from, long to) {
+        Map.Entry<Long, Long> before = bufferedRanges.floorEntry(from);
+        long start = before != null && before.getValue() >= from ? before.getKey() : from;
+        boolean isNew = !bufferedRanges.containsKey(start);
+        if (Limit.BUFFERED_RANGES.crossedIf(isNew && bufferedRanges.size() >= maxBufferedRanges)) return;
+        if (bufferedRanges.isEmpty()) bufferedRanges = new TreeMap<>();
+        CoverageProbe.UPDATES_OUT_OF_ORDER.hit();
+        long end = Math.max(to, bufferedRanges.getOrDefault(start, to));
+        for (Long next; (next = bufferedRanges.higherKey(start)) != null && next <= end; )
+            end = Math.max(end, bufferedRanges.remove(next));
+        bufferedRanges.put(start, end);
+    }
+
+    private void takeBufferedRanges() {
         while (!bufferedRanges.isEmpty() && bufferedRanges.firstKey() <= maxVersion)
             advance(bufferedRanges.pollFirstEntry().getValue(), 0);
     }
@@ -122,6 +137,7 @@ final class OriginLog {
     void markComplete(long version) {
         advance(version, 0);
         complete = Math.max(complete, version);
+        takeBufferedRanges();
         Invariant.check(complete <= maxVersion, "a log is complete only as far as it was read");
     }
 

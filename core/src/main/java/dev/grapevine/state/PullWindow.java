@@ -11,14 +11,14 @@ final class PullWindow {
     /** Leaves room for other protocols in the backlog that the transport accepts for a peer. */
     static final int MAX_BYTES = 1 << 20;
 
-    private final long minTargetNanos;
+    private final long queueNanos;
     private int bytes = MIN_BYTES;
     private long fastestNanos = Long.MAX_VALUE;
     private double bytesPerNano;
 
-    /** @param minTargetNanos how long a reply should take, unless round trips take about as long */
-    PullWindow(long minTargetNanos) {
-        this.minTargetNanos = minTargetNanos;
+    /** @param queueNanos how long a reply may occupy the link beyond a round trip, unless those take much longer */
+    PullWindow(long queueNanos) {
+        this.queueNanos = queueNanos;
     }
 
     int bytes() {
@@ -28,7 +28,7 @@ final class PullWindow {
     /** Adapts to a peer that took this long for this many bytes. */
     void onReply(long replyBytes, long elapsedNanos) {
         fastestNanos = Math.min(fastestNanos, elapsedNanos);
-        double targetNanos = Math.max(minTargetNanos, 1.5 * fastestNanos);
+        double targetNanos = fastestNanos + Math.max(queueNanos, 0.5 * fastestNanos);
         if (elapsedNanos > targetNanos) bytesPerNano *= targetNanos / elapsedNanos;
         bytesPerNano = Math.max(bytesPerNano, replyBytes / (elapsedNanos + 1.0));
         bytes = (int) Math.clamp(bytesPerNano * targetNanos, MIN_BYTES, Math.min(MAX_BYTES, 4 * bytes));

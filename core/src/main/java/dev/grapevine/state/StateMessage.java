@@ -165,11 +165,22 @@ public sealed interface StateMessage extends Encodable {
      * The initiator's request for the differing entries, to be followed by the responder's progress.
      *
      * @param exchange the session's number, {@code 0..255}
-     * @param allOthers whether the initiator has only these ids and needs all other entries
      * @param ids of entries
      * @param keys further keys whose current entries it needs
      */
-    record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys) implements StateMessage {}
+    record Fetch(int exchange, Scope scope, long[] ids, List<StateKey> keys) implements StateMessage {
+        /** The entries that the initiator needs besides the keys. */
+        public enum Scope {
+            /** Those with the ids. */
+            LISTED,
+            /** All others, since it has only the ids. */
+            ALL_OTHERS,
+            /** Those that have changed since the last round began, except for the ids. This begins the next round. */
+            CHANGED
+        }
+
+        private static final List<Scope> SCOPES = List.of(Scope.values());
+    }
 
     /**
      * The current state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. Without items, a keepalive.
@@ -186,7 +197,7 @@ public sealed interface StateMessage extends Encodable {
      *
      * @param sentCount how many in this session
      * @param missingIds those of the initiator's ids that the sender lacks, if the initiator listed them
-     * @param completed the versions that the sender had completed at the first request
+     * @param completed the versions that the sender had completed when the round began
      * @param collected how far it has collected tombstones
      * @param digests of the sender's sets of ids that this session has compared, and whose changes it has sent; optional
      */
@@ -247,7 +258,7 @@ public sealed interface StateMessage extends Encodable {
                 new Delta(List.of(), false),
                 new Watch(0, 0, List.of(), 0, new byte[0], false, false),
                 new Comparison(new ReconcileMessage.Want(0, 0, 0)),
-                new Fetch(0, false, new long[0], List.of()),
+                new Fetch(0, Fetch.Scope.LISTED, new long[0], List.of()),
                 new Entries(0, List.of(), false),
                 new Finished(
                         0,
@@ -309,10 +320,10 @@ public sealed interface StateMessage extends Encodable {
                         f.flag(reply),
                         f.flag(isRetry));
             case Comparison(ReconcileMessage inner) -> new Comparison(inner.visitFields(f));
-            case Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys) ->
+            case Fetch(int exchange, Fetch.Scope scope, long[] ids, List<StateKey> keys) ->
                 new Fetch(
                         f.u8(exchange),
-                        f.flag(allOthers),
+                        f.enumValue(scope, Fetch.SCOPES),
                         f.ids(ids, Integer.MAX_VALUE),
                         f.list(keys, Integer.MAX_VALUE, 3, StateKey.PROTOTYPE, StateKey::visitFields));
             case Entries(int exchange, List<KeyedEntry> items, boolean awaitsPull) ->

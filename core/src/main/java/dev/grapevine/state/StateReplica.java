@@ -163,7 +163,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     private void onReplaced(StateKey key, Entry before, Entry after) {
-        reconciliation.onReplaced(key, before);
+        reconciliation.onReplaced(key, before, after);
         lwwDeletes.onReplaced(key, after);
         limit.onReplaced(key, after);
         sets.onReplaced(key, after);

@@ -362,7 +362,9 @@ public final class StateStore {
      */
     void apply(Segment segment, Set<StateKey> keysInMessage) {
         OriginLog log = logs.of(segment.origin());
-        if (segment.collected() > log.complete) return; // only a full reconciliation can fill that gap
+        // Only a full reconciliation can fill that gap. But a range after it lacks nothing, and is kept for when it has.
+        boolean isAfterGap = segment.from() > log.maxVersion && segment.from() >= segment.collected();
+        if (segment.collected() > log.complete && !isAfterGap) return;
         long to = segment.to();
         long requiredVersion = segment.requiredVersion();
         for (Segment.Item item : segment.items()) {

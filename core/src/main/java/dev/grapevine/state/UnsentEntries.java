@@ -36,6 +36,11 @@ final class UnsentEntries {
         return next == ids.length && keys.isEmpty();
     }
 
+    /** Returns whether this key is to be sent by its name. */
+    boolean lists(StateKey key) {
+        return keys.containsKey(key);
+    }
+
     /** Follows an entry that has changed, since its id no longer leads to it. */
     void onReplaced(StateKey key, Entry before) {
         if (!take(key, before) && !keys.containsKey(key)) return;

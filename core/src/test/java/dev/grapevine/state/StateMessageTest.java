@@ -72,7 +72,7 @@ public class StateMessageTest {
                         true),
                 new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), 7, new byte[] {5}, true, true),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
-                new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared)),
+                new StateMessage.Fetch(7, StateMessage.Fetch.Scope.ALL_OTHERS, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared)),
                 new StateMessage.Entries(200, entries, true),
                 new StateMessage.PullEntries(200, 1 << 20),
                 new StateMessage.Audit(new AuditMessage.Slice(0, ranges)),

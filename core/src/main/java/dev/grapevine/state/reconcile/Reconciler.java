@@ -9,6 +9,7 @@ import dev.grapevine.state.reconcile.ReconcileMessage.Symbols;
 import dev.grapevine.state.reconcile.ReconcileMessage.Want;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -151,6 +152,18 @@ public final class Reconciler {
     /** Returns when {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     public long nextDeadlineNanos() {
         return outgoing == null ? Long.MAX_VALUE : outgoing.deadlineNanos;
+    }
+
+    /** Gives the response that is due more time, since it is arriving. Returns the exchange's number. */
+    public int extend(long nowNanos) {
+        OutgoingExchange exchange = Objects.requireNonNull(outgoing);
+        exchange.deadlineNanos = nowNanos + timeoutNanos;
+        return exchange.number;
+    }
+
+    /** Keeps a peer's exchange, since the peer is still receiving the last response. */
+    public void keepAlive(Address peer, long nowNanos) {
+        if (incoming.get(peer) instanceof IncomingExchange exchange) exchange.lastUsedNanos = nowNanos;
     }
 
     /** Retries a request that timed out, a few times, and frees the exchanges that peers no longer use. */
