@@ -37,8 +37,12 @@ public sealed interface ManagementRequest<R extends Record> {
     record Coordination(CoordinationReport.Part part, String group, String name, Paging paging)
             implements ManagementRequest<CoordinationReport> {}
 
-    /** Has all members compare their replicas, for at most this long. */
-    record VerifyState(long timeoutMillis) implements ManagementRequest<VerifyReport> {}
+    /**
+     * Has all members compare their replicas, for at most this long. A tool repeats it until the report is finished.
+     *
+     * @param run the same in all repetitions
+     */
+    record VerifyState(long run, long timeoutMillis) implements ManagementRequest<VerifyReport> {}
 
     record Keys() implements ManagementRequest<KeysReport> {}
 

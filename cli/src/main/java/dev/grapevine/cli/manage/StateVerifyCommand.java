@@ -7,6 +7,7 @@ import dev.grapevine.management.VerifyReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -20,12 +21,14 @@ final class StateVerifyCommand extends ManagementCommand {
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
-            description = "How long to wait for the members, such as 2m (default: 15s).")
-    private Duration timeout = Duration.ofSeconds(15);
+            description = "How long to wait for the members, such as 5m (default: 1m).")
+    private Duration timeout = Duration.ofMinutes(1);
 
     @Override
     public Integer call() throws IOException {
-        VerifyReport report = ask(new ManagementRequest.VerifyState(timeout.toMillis()));
+        var request = new ManagementRequest.VerifyState(ThreadLocalRandom.current().nextLong(), timeout.toMillis());
+        VerifyReport report = ask(request);
+        while (!report.finished()) report = ask(request);
         int members = report.verified().size() + report.unverified().size();
         Page page = new Page("Verified: " + report.verified().size() + " of " + Numbers.count(members, "member"));
         page.outcome(

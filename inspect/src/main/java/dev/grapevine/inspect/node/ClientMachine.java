@@ -42,8 +42,6 @@ final class ClientMachine implements Machine, TransportHost {
 
         /** Returns how long the member may be silent once it has answered the hello, unless the request is diagnostic. */
         long silenceNanos() {
-            if (request instanceof ManagementRequest.VerifyState(long timeoutMillis))
-                return CLUSTER_TIMEOUT_NANOS + Math.clamp(timeoutMillis, 0, Integer.MAX_VALUE) * MS;
             return request instanceof ManagementRequest.Overview ? HELLO_TIMEOUT_NANOS : CLUSTER_TIMEOUT_NANOS;
         }
     }
@@ -151,7 +149,7 @@ final class ClientMachine implements Machine, TransportHost {
                     request.id(),
                     message,
                     HELLO_TIMEOUT_NANOS,
-                    2 * Math.max(CLUSTER_TIMEOUT_NANOS, request.ask.silenceNanos())); // the deadline comes first
+                    2 * CLUSTER_TIMEOUT_NANOS); // the deadline comes first
             if (effects.list().getLast() instanceof Effect.OpenStream open) request.stream = open.stream();
         } else {
             transport.sendToAnyProcess(request.ask.to(), message, false);

@@ -52,6 +52,7 @@ public final class LocalManagement {
     private final MemberRemoval removal;
     private final StateReports state;
     private final StateRepairs repairs;
+    private final VerifyRuns verifications;
     private final StateImports imports;
     private final TopicReports topics;
     private final CoordinationReports groups;
@@ -90,6 +91,7 @@ public final class LocalManagement {
         rings = new RingReports(memberList, openRings, () -> replica.driver().read(machine::ringViews), peers);
         removal = new MemberRemoval(memberList, rings, peers);
         state = new StateReports(memberList, health, replica);
+        verifications = new VerifyRuns(replicated);
         repairs = new StateRepairs(memberList, health, replicated, replica, state, peers);
         // Escapes can double the size of a value.
         Uploads uploads = new Uploads(replica.driver(), 2 * replica.machine().settings().maxBytes());
@@ -154,7 +156,7 @@ public final class LocalManagement {
                         service,
                         paging);
             case ManagementRequest.Coordination list -> groups.report(list);
-            case ManagementRequest.VerifyState(long timeoutMillis) -> repairs.verify(timeoutMillis);
+            case ManagementRequest.VerifyState verify -> verifications.poll(memberList.self(), verify);
             case ManagementRequest.Keys() -> keys.list();
             case ManagementRequest.Export export -> imports.export(export);
             case ManagementRequest.ListSetAside() -> imports.listSetAside();

@@ -1,11 +1,9 @@
 package dev.grapevine.node.management;
 
 import dev.grapevine.ReplicatedState;
-import dev.grapevine.Verification;
 import dev.grapevine.WriteResult;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest.Selection;
-import dev.grapevine.management.VerifyReport;
 import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.state.CollectionType;
@@ -22,7 +20,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Plans an operator's deletes and quotas, and has the replicas verified. */
+/** Plans an operator's deletes and quotas. */
 record StateRepairs(
         MemberList memberList,
         HealthMonitor health,
@@ -103,19 +101,6 @@ record StateRepairs(
                         TIMEOUT.toSeconds(),
                         TimeUnit.SECONDS)
                 .join();
-    }
-
-    VerifyReport verify(long timeoutMillis) {
-        if (timeoutMillis <= 0) throw ManagementException.invalid("the timeout must be positive");
-        Verification result = state.verify(Duration.ofMillis(timeoutMillis)).join();
-        return new VerifyReport(
-                memberList.self(),
-                result.verified(),
-                result.unverified(),
-                result.differences().stream()
-                        .map(found -> new VerifyReport.Difference(
-                                found.collection(), found.key(), found.members(), found.isRepairable()))
-                        .toList());
     }
 
     WritePlan planQuota(String collection, long bytes) {
