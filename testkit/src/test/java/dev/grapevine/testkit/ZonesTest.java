@@ -101,7 +101,19 @@ class ZonesTest {
             if (i % 3 != 0 && receivers.contains(cluster.node(i).address())) cluster.powerOff(i);
         assertThat(cluster.up()).hasSize(MEMBERS - 2);
         put("second", bytes);
-        awaitKeys(2, bytes < 1_000 ? ofMillis(150) : ofSeconds(2));
+        if (bytes < 1_000) {
+            awaitKeys(2, ofMillis(150));
+            return;
+        }
+        // A zone hears of it within two rounds of 200 ms, and a member waits for at most six more before it pulls.
+        for (int zone : new int[] {1, 2})
+            cluster.eventually(
+                    "zone " + zone + " has the value",
+                    ofMillis(8 * 200),
+                    () -> cluster.up().stream()
+                            .filter(node -> node.member(node.name()).orElseThrow().zone().equals("z" + zone))
+                            .anyMatch(node -> map(node).keys().size() == 2));
+        awaitKeys(2, ofMillis(10 * 200)); // anti-entropy goes on for log2(N) + 4 rounds
     }
 
     @Test

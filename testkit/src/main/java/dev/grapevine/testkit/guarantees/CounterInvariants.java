@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.NodeHealth;
 import dev.grapevine.testkit.guarantees.CounterWorkload.Common;
 import dev.grapevine.testkit.guarantees.CounterWorkload.Count;
 import dev.grapevine.testkit.guarantees.CounterWorkload.Counted;
@@ -13,9 +14,11 @@ import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.testkit.history.Setup.Option;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
@@ -147,11 +150,16 @@ final class CounterInvariants {
 
     private static void expiryLeavesNothing(History history, Checks checks) {
         if (history.had(0, history.now(), Cause.CLOCK)) return;
-        for (Event<Residue> end : Values.finalReads(history, Residue.class))
-            checks.require(
-                    end.fact().bytes() == 0,
-                    end.at(),
-                    "Residue",
-                    () -> end.fact().bytes() + " bytes are left on " + end.instance());
+        // The values of these workloads may be expiring just now.
+        boolean allHaveExpired = Collections.disjoint(history.setup().workloads(), Set.of("expiry", "sessions", "jobs"));
+        for (Event<Residue> end : Values.finalReads(history, Residue.class)) {
+            boolean canPurge = history.isHealthy(end.at(), end.at())
+                    && history.running().size() > 1
+                    && !history.had(0, end.at(), Cause.PAUSE)
+                    && !HealthInvariants.isReported(
+                            history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), end.at());
+            long bytes = end.fact().bytes() + (allHaveExpired && canPurge ? end.fact().expiredBytes() : 0);
+            checks.require(bytes == 0, end.at(), "Residue", () -> bytes + " bytes are left on " + end.instance());
+        }
     }
 }

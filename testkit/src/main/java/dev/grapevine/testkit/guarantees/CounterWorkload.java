@@ -41,8 +41,13 @@ final class CounterWorkload implements Workload {
     /** The changes of a counter that every ready member had when this process started. */
     record Common(String counter, long bits) {}
 
-    /** What a counter and a set take in the end, all of whose contents had a time to live. */
-    record Residue(long bytes) {}
+    /**
+     * What is left in the end of a counter and a set, all of whose contents had a time to live.
+     *
+     * @param bytes of their quotas
+     * @param expiredBytes of memory, in all collections
+     */
+    record Residue(long bytes, long expiredBytes) {}
 
     private final Map<String, Integer> changes = new TreeMap<>(); // by prefix
     private final Set<String> names = new TreeSet<>(Set.of(TOTAL));
@@ -104,7 +109,7 @@ final class CounterWorkload implements Workload {
             instance.record(new Counted(name, value));
         }
         instance.record(new Contents(COUNTERS, values));
-        instance.record(new Residue(instance.node().state().status().usedBytes(EXPIRING)));
+        instance.record(new Residue(instance.node().state().status().usedBytes(EXPIRING), instance.node().metrics().get("state_expired_bytes")));
     }
 
     /** These counters get many writers, so that their runs are folded. */
