@@ -85,7 +85,7 @@ public enum Limit {
     /** The rate up to which writes are broadcast, each batch counting 1 KiB. Beyond it, members pull them as a stream. */
     BROADCAST_BYTES_PER_SECOND(131_072, 2, Effect.DELAYS),
     /** The ranges of one origin's updates that wait for an earlier one. */
-    BUFFERED_RANGES(64, 2, Effect.DELAYS),
+    BUFFERED_RANGES(1_024, 2, Effect.DELAYS),
     /** The entries up to which a store builds the index for reconciliation only when it needs it. */
     UNINDEXED_ENTRIES(16_384, 2, Effect.DELAYS),
     /** The origins that have changed lately and that gossip names first. */

@@ -16,20 +16,9 @@ public sealed interface AuditMessage extends Encodable {
     /** Maximum number of differences that a member reports. */
     int MAX_DIFFERENCES = 100;
 
-    /** The slots of an origin's log above {@code from} and up to {@code to}; {@code origin} is {@link Origin#hash}. */
-    record Range(long origin, long from, long to) {
-        private static final Range PROTOTYPE = new Range(0, 0, 0);
-
-        private Range visitFields(Fields f) {
-            long hash = f.i64(origin);
-            long start = f.varint(from, 0, Origin.MAX_VERSION);
-            return new Range(hash, start, start + f.varint(to - from, 0, Origin.MAX_VERSION - start));
-        }
-    }
-
     /** A range with one hash of all its values, or with a hash for each key. */
-    record Hashed(Range range, int[] hashes) {
-        private static final Hashed PROTOTYPE = new Hashed(Range.PROTOTYPE, new int[0]);
+    record Hashed(VersionRange range, int[] hashes) {
+        private static final Hashed PROTOTYPE = new Hashed(VersionRange.PROTOTYPE, new int[0]);
 
         private Hashed visitFields(Fields f) {
             return new Hashed(range.visitFields(f), f.ints(hashes, f.count(hashes.length, Integer.MAX_VALUE, 4)));

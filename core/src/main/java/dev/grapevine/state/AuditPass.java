@@ -1,7 +1,6 @@
 package dev.grapevine.state;
 
 import dev.grapevine.state.AuditMessage.Hashed;
-import dev.grapevine.state.AuditMessage.Range;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,7 +13,7 @@ import java.util.List;
 final class AuditPass {
     private final ReplicaContext context;
     private final long start;
-    private final ArrayDeque<Range> ranges = new ArrayDeque<>(0);
+    private final ArrayDeque<VersionRange> ranges = new ArrayDeque<>(0);
     private long position = -1; // of the last log whose turn has come
 
     /** @param start the origin hash to begin at, so that short-lived members do not all audit the same logs */
@@ -29,10 +28,10 @@ final class AuditPass {
         SliceReader reader = new SliceReader(context, 1);
         List<Hashed> slice = new ArrayList<>();
         while (!ranges.isEmpty() && slice.size() < AuditMessage.MAX_RANGES && !reader.isExhausted()) {
-            Range range = ranges.remove();
+            VersionRange range = ranges.remove();
             SliceReader.Part part = reader.read(range);
             if (part.range().to() > range.from()) { // or else the log is gone, as node state is with its member
-                putBack(new Range(range.origin(), part.range().to(), range.to()));
+                putBack(new VersionRange(range.origin(), part.range().to(), range.to()));
                 slice.add(new Hashed(part.range(), new int[] {part.hash()}));
             }
             if (slice.isEmpty() && ranges.isEmpty()) takeLogs();
@@ -41,7 +40,7 @@ final class AuditPass {
     }
 
     /** Makes a range the next one. */
-    void putBack(Range range) {
+    void putBack(VersionRange range) {
         if (range.from() < range.to()) ranges.addFirst(range);
     }
 
@@ -54,7 +53,7 @@ final class AuditPass {
                 .limit(AuditMessage.MAX_RANGES)
                 .toList();
         for (OriginLog log : logs) {
-            ranges.add(new Range(log.origin.hash(), 0, log.complete));
+            ranges.add(new VersionRange(log.origin.hash(), 0, log.complete));
             position = positionOf(log);
         }
     }

@@ -124,7 +124,7 @@ final class DeltaExchange {
         if (advanced) rounds.extend(delta.broadcastBytes() > 0);
         // One that brings nothing is no progress: repeating it must not put off a full reconciliation.
         if (delta.more() && advanced) truncatedNanos = context.nowNanos;
-        if (delta.broadcastBytes() == 0) puller.onDelta(from, delta);
+        if (delta.broadcastBytes() == 0) puller.onDelta(from, delta, advanced);
     }
 
     /** Returns whether the log may have a gap that ordinary gossip will not fill. */

@@ -37,10 +37,23 @@ final class DeltaPacker {
     private long remainingBytes;
     private long packedBytes;
 
-    /** An origin whose updates above {@code from} a peer lacks. */
-    record Backlog(OriginLog log, long from, int pending) {
+    /** An origin whose updates above {@code from} and up to {@code to} a peer lacks. */
+    record Backlog(OriginLog log, long from, long to, int pending) {
         Backlog(OriginLog log, long from) {
-            this(log, from, log.countAfter(from, MAX_BACKLOG_COUNT));
+            this(log, from, Long.MAX_VALUE, log.countAfter(from, MAX_BACKLOG_COUNT));
+        }
+
+        /** Returns the parts between the ranges that the peer holds, in order. */
+        List<Backlog> without(List<VersionRange> held) {
+            List<Backlog> parts = new ArrayList<>();
+            long start = from;
+            for (VersionRange range : held) {
+                if (range.origin() != log.origin.hash() || range.to() <= start || range.to() > log.maxVersion) continue;
+                if (range.from() > start) parts.add(new Backlog(log, start, range.from(), pending));
+                start = range.to();
+            }
+            parts.add(new Backlog(log, start, to, pending));
+            return parts;
         }
     }
 
@@ -123,6 +136,10 @@ final class DeltaPacker {
         begin(log, from);
         for (Segment.Item item : store.itemsAfter(log, from)) {
             long version = item.version();
+            if (version > backlog.to) {
+                end(log, from, backlog.to, itemsUpToClock);
+                return true;
+            }
             int start = out.position();
             int origins = out.internedCount();
             boolean mayFit = mayOverdraw

@@ -35,6 +35,7 @@ final class DeltaPuller {
         int pullId;
         long sentNanos;
         long deadlineNanos;
+        boolean hadNews; // the reply has brought something
         long lastReplyNanos; // how long the last reply took
     }
 
@@ -133,17 +134,20 @@ final class DeltaPuller {
         lastPullId = lastPullId % Pull.MAX_ID + 1;
         source.pullId = lastPullId;
         source.sentNanos = context.nowNanos;
+        source.hadNews = false;
         restartTimeout(source);
         send(peer, source, source.window.bytes());
     }
 
     private void send(Address peer, Source source, int maxBytes) {
         List<OriginVersion> versions = new ArrayList<>(source.origins.size());
+        List<VersionRange> held = new ArrayList<>();
         for (long origin : source.origins.keySet()) {
             OriginLog log = context.store.logs.get(origin);
+            if (log != null) held.addAll(log.bufferedRanges(Pull.MAX_HELD - held.size()));
             versions.add(new OriginVersion(origin, context.versionOf(origin), log != null && log.mayHaveGap() ? 1 : 0));
         }
-        outbox.sendBulk(peer, new Pull(source.pullId, maxBytes, context.sharedOrigin.hash(), versions), true);
+        outbox.sendBulk(peer, new Pull(source.pullId, maxBytes, context.sharedOrigin.hash(), versions, held), true);
         scheduleCheck(peer, source);
     }
 
@@ -162,11 +166,12 @@ final class DeltaPuller {
     }
 
     /** Continues after a delta has been applied, if it ends the reply to the outstanding pull. */
-    void onDelta(Address from, Delta delta) {
+    void onDelta(Address from, Delta delta, boolean hadNews) {
         Source source = sources.get(from);
         // It was queued on a slow link, where asking again and again only adds copies. A lost reply does not show that.
         if (delta.pullId() != 0 && (source == null || delta.pullId() != source.pullId)) lateReplies++;
         if (source == null) return;
+        source.hadNews |= hadNews;
         if (delta.pullId() != source.pullId) {
             if (delta.more()) restartTimeout(source); // a step of the reply; gossip does not show that it will come
             return;
@@ -177,8 +182,11 @@ final class DeltaPuller {
         boolean hasAdvanced = noteProgress(from, source);
         source.origins.entrySet().removeIf(item -> {
             Wanted wanted = item.getValue();
+            // A stream whose writer has gone back to broadcasts still advances, but pulling it only brings copies.
             boolean mayHaveMore = delta.more()
-                    || wanted.isStream && context.nowNanos - wanted.advancedNanos < context.settings.intervalNanos();
+                    || wanted.isStream
+                            && source.hadNews
+                            && context.nowNanos - wanted.advancedNanos < context.settings.intervalNanos();
             boolean stays = (wanted.askedVersion < 0 || wanted.wasOfferedAgain || hasAdvanced && mayHaveMore)
                     && !rounds.isIgnored(item.getKey());
             wanted.wasOfferedAgain = false;

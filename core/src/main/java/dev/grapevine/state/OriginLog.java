@@ -5,6 +5,7 @@ import dev.grapevine.core.Limit;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.wire.Hash;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -126,6 +127,15 @@ final class OriginLog {
         for (Long next; (next = bufferedRanges.higherKey(start)) != null && next <= end; )
             end = Math.max(end, bufferedRanges.remove(next));
         bufferedRanges.put(start, end);
+    }
+
+    /** Returns the first ranges that have arrived out of order. */
+    List<VersionRange> bufferedRanges(int limit) {
+        if (bufferedRanges.isEmpty()) return List.of();
+        return bufferedRanges.entrySet().stream()
+                .limit(limit)
+                .map(range -> new VersionRange(origin.hash(), range.getKey(), range.getValue()))
+                .toList();
     }
 
     private void takeBufferedRanges() {

@@ -25,7 +25,7 @@ final class PullResponder {
     private static final int MAX_STEPS_PER_INPUT = 8;
 
     /** A pull, or the rest of it. {@code pullId} is 0 for a gossip request, which gets one step at most. */
-    private record Waiting(int pullId, int maxBytes, Map<Long, Long> versions, long untilNanos) {}
+    private record Waiting(int pullId, int maxBytes, Map<Long, Long> versions, List<VersionRange> held, long untilNanos) {}
 
     private final ReplicaContext context;
     private final Outbox outbox;
@@ -41,7 +41,7 @@ final class PullResponder {
 
     void onPull(Address from, Pull pull) {
         if (pull.maxBytes() == 0) return;
-        add(from, pull.id(), Math.min(pull.maxBytes(), PullWindow.MAX_BYTES), OriginVersion.byOrigin(pull.versions()));
+        add(from, pull.id(), Math.min(pull.maxBytes(), PullWindow.MAX_BYTES), OriginVersion.byOrigin(pull.versions()), pull.held());
     }
 
     /** Queues a gossip request that has to wait for the bandwidth limit. */
@@ -49,14 +49,14 @@ final class PullResponder {
         Waiting before = waiting.get(from);
         if (versions.isEmpty() || before != null && before.pullId() != 0) return;
         if (before != null) before.versions().forEach(versions::putIfAbsent);
-        add(from, 0, PullWindow.MIN_BYTES, versions);
+        add(from, 0, PullWindow.MIN_BYTES, versions, List.of());
     }
 
-    private void add(Address from, int pullId, int maxBytes, Map<Long, Long> versions) {
+    private void add(Address from, int pullId, int maxBytes, Map<Long, Long> versions, List<VersionRange> held) {
         if (context.limits.isReached(Limit.WAITING_PULLS, waiting.size()) && !waiting.containsKey(from))
             return; // the peer asks another one
         long untilNanos = context.nowNanos + HOLD_INTERVALS * context.settings.intervalNanos();
-        waiting.put(from, new Waiting(pullId, maxBytes, versions, untilNanos));
+        waiting.put(from, new Waiting(pullId, maxBytes, versions, held, untilNanos));
     }
 
     /** Frees the memory of the last reply. */
@@ -101,7 +101,7 @@ final class PullResponder {
         waiting.replaceAll((peer, request) -> {
             if (request.pullId() == 0 || context.nowNanos < request.untilNanos()) return request;
             outbox.sendBulk(peer, new Delta(List.of(), true), true);
-            return new Waiting(request.pullId(), request.maxBytes(), request.versions(), untilNanos);
+            return new Waiting(request.pullId(), request.maxBytes(), request.versions(), request.held(), untilNanos);
         });
     }
 
@@ -117,7 +117,9 @@ final class PullResponder {
 
     private void sendStep(Address to, Waiting request, int maxBytes) {
         DeltaPacker packer = new DeltaPacker(context.store, 2 * STEP_BYTES, false, buffer);
-        boolean fits = packer.pack(backlog(to, request.versions()), Math.min(maxBytes, request.maxBytes()));
+        List<Backlog> backlog = new ArrayList<>();
+        for (Backlog ofOrigin : backlog(to, request.versions())) backlog.addAll(ofOrigin.without(request.held()));
+        boolean fits = packer.pack(backlog, Math.min(maxBytes, request.maxBytes()));
         Map<Long, Long> versions = new LinkedHashMap<>(request.versions());
         packer.reachedVersions().forEach((origin, version) -> versions.merge(origin, version, Math::max));
         int restBytes = request.maxBytes() - (int) packer.packedBytes();
@@ -128,7 +130,7 @@ final class PullResponder {
                 || versions.equals(request.versions()); // only updates that arrived out of order are left
         for (Encoded delta : packer.finish(isLast ? request.pullId() : 0)) outbox.sendBulk(to, delta, true);
         if (isLast) return;
-        waiting.put(to, new Waiting(request.pullId(), restBytes, versions, context.nowNanos));
+        waiting.put(to, new Waiting(request.pullId(), restBytes, versions, request.held(), context.nowNanos));
         outbox.scheduleServe(context.nowNanos);
     }
 

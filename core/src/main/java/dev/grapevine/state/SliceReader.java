@@ -1,6 +1,5 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.AuditMessage.Range;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +15,7 @@ final class SliceReader {
     record Item(StateKey key, Entry entry, int hash) {}
 
     /** The items of a range. */
-    record Part(Range range, List<Item> items) {
+    record Part(VersionRange range, List<Item> items) {
         int hash() {
             return items.stream().mapToInt(Item::hash).sum();
         }
@@ -43,7 +42,7 @@ final class SliceReader {
     }
 
     /** Reads a range as far as the store has completed it and the limits allow. */
-    Part read(Range range) {
+    Part read(VersionRange range) {
         OriginLog log = store.logs.get(range.origin());
         long to = Math.clamp(log == null ? 0 : log.complete, range.from(), range.to());
         List<Item> items = new ArrayList<>();
@@ -61,7 +60,7 @@ final class SliceReader {
                 if (entry.hasValueOf(log.origin))
                     items.add(new Item(slot.key(), entry, hash(slot.key(), entry, log.origin)));
             }
-        return new Part(new Range(range.origin(), range.from(), to), items);
+        return new Part(new VersionRange(range.origin(), range.from(), to), items);
     }
 
     private static int hash(StateKey key, Entry entry, Origin origin) {

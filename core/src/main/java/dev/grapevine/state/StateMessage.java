@@ -106,16 +106,25 @@ public sealed interface StateMessage extends Encodable {
      * @param maxBytes 0 for a keepalive while the last reply is still arriving
      * @param sender the hash of the sender's shared origin
      * @param versions also cumulative acks, except those with an {@code outOfOrderHash}, below which there may be a gap
+     * @param held later ranges that have arrived by broadcast and need not be sent, ascending for each origin
      */
-    record Pull(int id, int maxBytes, long sender, List<OriginVersion> versions) implements StateMessage {
+    record Pull(int id, int maxBytes, long sender, List<OriginVersion> versions, List<VersionRange> held)
+            implements StateMessage {
         static final int MAX_ID = 16_383;
+        static final int MAX_HELD = 32;
+
+        /** Creates a request for all updates. */
+        public Pull(int id, int maxBytes, long sender, List<OriginVersion> versions) {
+            this(id, maxBytes, sender, versions, List.of());
+        }
 
         private Pull visitBody(Fields f) {
             return new Pull(
                     f.varint(id, 1, MAX_ID),
                     f.varint(maxBytes, 0, Integer.MAX_VALUE),
                     f.i64(sender),
-                    StateMessage.versions(versions, f));
+                    StateMessage.versions(versions, f),
+                    f.list(held, MAX_HELD, 10, VersionRange.PROTOTYPE, VersionRange::visitFields));
         }
     }
 

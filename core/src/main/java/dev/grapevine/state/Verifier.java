@@ -4,7 +4,6 @@ import dev.grapevine.core.Address;
 import dev.grapevine.state.AuditMessage.Findings;
 import dev.grapevine.state.AuditMessage.Hashed;
 import dev.grapevine.state.AuditMessage.Mismatch;
-import dev.grapevine.state.AuditMessage.Range;
 import dev.grapevine.state.AuditMessage.Slice;
 import dev.grapevine.state.AuditResult.Difference;
 import java.util.LinkedHashMap;
@@ -71,10 +70,10 @@ final class Verifier implements Auditor.Listener {
         if (run == null || mismatch.id() != sliceId) return;
         for (Hashed asked : run.unanswered.reversed())
             for (Hashed answered : mismatch.ranges()) {
-                Range range = asked.range();
-                Range part = answered.range();
+                VersionRange range = asked.range();
+                VersionRange part = answered.range();
                 if (part.origin() != range.origin() || part.from() != range.from()) continue;
-                run.pass.putBack(new Range(range.origin(), part.to(), range.to()));
+                run.pass.putBack(new VersionRange(range.origin(), part.to(), range.to()));
                 run.isPaused |= part.to() == range.from();
             }
         run.unanswered = List.of();

@@ -60,6 +60,21 @@ class CatchUpTest {
         assertThat(store.visibleVersion(REMOTE)).isEqualTo(1_000);
     }
 
+    @Test
+    void aPullSkipsWhatHasArrivedByBroadcast() {
+        DrivenReplica node = new DrivenReplica(StateSettings.UNLIMITED);
+        for (int i = 1; i <= 9; i++) node.put("k" + i, 1);
+        long origin = node.replica.sharedOrigin().hash();
+        List<VersionRange> held = List.of(new VersionRange(origin, 2, 4), new VersionRange(origin, 5, 8));
+        node.receive(1, new StateMessage.Pull(1, 10_000, REMOTE.hash(), node.own(1), held));
+
+        assertThat(node.sent(StateMessage.Delta.class))
+                .flatMap(StateMessage.Delta::segments)
+                .flatMap(Segment::items)
+                .map(Segment.Item::version)
+                .containsExactly(2L, 5L, 9L);
+    }
+
     static LongStream seeds() {
         return LongStream.rangeClosed(1, TestRuns.size(2, 60));
     }

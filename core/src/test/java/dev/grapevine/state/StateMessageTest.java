@@ -37,7 +37,7 @@ public class StateMessageTest {
                         Entry.ofSingleWrite(new Sibling(NODE_STATE, 1, 0, Value.DELETED, 1L << 41, false))),
                 new KeyedEntry(nodeStateKey, tombstone),
                 new KeyedEntry(shared, Entry.ABSENT));
-        var ranges = List.of(new AuditMessage.Hashed(new AuditMessage.Range(-5, 2, 300), new int[] {7, -8}));
+        var ranges = List.of(new AuditMessage.Hashed(new VersionRange(-5, 2, 300), new int[] {7, -8}));
         var completed = new CompletedUpdates(VersionVector.of(A, 3), List.of(2L));
 
         return List.of(
@@ -45,7 +45,7 @@ public class StateMessageTest {
                         new int[] {-1}, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
                 new StateMessage.Summary(new int[] {1, -2, 3, 4}, List.of()),
                 new StateMessage.Offer(List.of(new OriginVersion(5, 6, 0)), true),
-                new StateMessage.Pull(300, 1 << 20, -7, List.of(new OriginVersion(5, 6, 0))),
+                new StateMessage.Pull(300, 1 << 20, -7, List.of(new OriginVersion(5, 6, 0)), List.of(new VersionRange(5, 8, 9))),
                 new StateMessage.Delta(List.of(), true, 300, 0),
                 new StateMessage.Digests(4, List.of(0, 3), List.of(new OriginVersion(5, 6, 0))),
                 new StateMessage.Digests(0, List.of(), List.of(new OriginVersion(5, 0, 0))),
