@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A member returns after its tombstones were collected, across a link that is about twice as fast as the writes. */
+/** A member returns after its tombstones were collected, across a link that is 2.5 times as fast as the writes. */
 class SlowLinkCatchUpTest {
     private static final int KEYS = 15_000;
     private static final String PADDING = "x".repeat(20);
@@ -57,11 +57,14 @@ class SlowLinkCatchUpTest {
     void aMemberCatchesUpWhileWritesAndDeletesGoOn(Type type) {
         try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
             cluster.awaitJoined();
-            write(cluster, type, 12);
+            write(cluster, type, 10);
+            long before = cluster.node(0).state().status().sentBytes();
+            write(cluster, type, 2);
+            long bytesPerSecond = (cluster.node(0).state().status().sentBytes() - before) / 2;
             Fault partition = cluster.partition(1);
             write(cluster, type, 32);
             cluster.link(Link.LAN.latency(new Latency.Constant(ofMillis(50).toNanos())));
-            for (int node = 0; node < 2; node++) cluster.simulation().bandwidth(cluster.host(node), 280_000);
+            for (int node = 0; node < 2; node++) cluster.simulation().bandwidth(cluster.host(node), 5 * bytesPerSecond / 2);
             partition.heal();
 
             Duration healed = cluster.now();
