@@ -157,7 +157,15 @@ final class FullReconciliation {
             if (isNews) session.changed.add(key, before.isAbsent() && (unsent == null || !unsent.lists(key)));
             if (after.isAbsent()) session.changed.onRemoved(key);
             if (unsent != null) unsent.onReplaced(key, before);
+            // Node state that is dropped with its process was not deleted. The peer may not have heard of that end yet.
+            if (session.completed != null && after.isAbsent() && !before.isAbsent() && !key.isShared())
+                session.completed = withoutDropped(session.completed, before.context().origin(0));
         }
+    }
+
+    private VersionVector withoutDropped(VersionVector completed, Origin origin) {
+        boolean isDropped = completed.get(origin) > 0 && store.logs.get(origin) == null;
+        return isDropped ? completed.filter(other -> !other.equals(origin)) : completed;
     }
 
     // ---- initiator ----

@@ -75,6 +75,23 @@ class CatchUpTest {
                 .containsExactly(2L, 5L, 9L);
     }
 
+    @Test
+    void nodeStateThatIsDroppedDuringATransferDoesNotPassForDeleted() {
+        DrivenReplica node = new DrivenReplica(StateSettings.UNLIMITED);
+        StateStore store = node.replica.store();
+        Origin owner = new Origin("n2", 1000, false);
+        for (int i = 0; i < 3; i++)
+            store.put(owner, StateKey.nodeState("n2", "k" + i), null, Value.of(new byte[10_000]), 0);
+        node.receive(1, new StateMessage.Comparison(new ReconcileMessage.Compare(1, 0, 0, new byte[12])));
+        node.receive(1, new Fetch(1, Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
+        store.detach(owner);
+        node.receive(1, new StateMessage.PullEntries(1, 100_000));
+        node.runFor(1);
+
+        assertThat(node.sent(StateMessage.Finished.class).getFirst().completed().get(owner))
+                .isZero();
+    }
+
     static LongStream seeds() {
         return LongStream.rangeClosed(1, TestRuns.size(2, 60));
     }
