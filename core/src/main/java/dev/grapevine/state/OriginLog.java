@@ -124,8 +124,10 @@ final class OriginLog {
         if (bufferedRanges.isEmpty()) bufferedRanges = new TreeMap<>();
         CoverageProbe.UPDATES_OUT_OF_ORDER.hit();
         long end = Math.max(to, bufferedRanges.getOrDefault(start, to));
-        for (Long next; (next = bufferedRanges.higherKey(start)) != null && next <= end; )
-            end = Math.max(end, bufferedRanges.remove(next));
+        for (Map.Entry<Long, Long> next; (next = bufferedRanges.higherEntry(start)) != null && next.getKey() <= end; ) {
+            end = Math.max(end, next.getValue());
+            bufferedRanges.remove(next.getKey());
+        }
         bufferedRanges.put(start, end);
     }
 

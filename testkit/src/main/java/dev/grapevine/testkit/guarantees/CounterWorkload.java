@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -109,7 +110,7 @@ final class CounterWorkload implements Workload {
             instance.record(new Counted(name, value));
         }
         instance.record(new Contents(COUNTERS, values));
-        instance.record(new Residue(instance.node().state().status().usedBytes(EXPIRING), instance.node().metrics().get("state_expired_bytes")));
+        instance.record(new Residue(instance.node().state().status().usedBytes(EXPIRING), Objects.requireNonNull(instance.node().metrics().get("state_expired_bytes"))));
     }
 
     /** These counters get many writers, so that their runs are folded. */
