@@ -8,7 +8,7 @@ import java.util.List;
  * #isDrained}.
  *
  * @param unconfirmed descriptions, for people, of the acknowledged writes, topic messages and rumors that no staying
- *     member confirmed. They may be lost, although replicated state survives in a data directory
+ *     member confirmed, and of the values that are set aside. They may be lost, although replicated state survives in a data directory
  * @param missing the names of the members that should have confirmed them, including failed ones, sorted. Empty if
  *     nothing is unconfirmed or no other member stays
  */

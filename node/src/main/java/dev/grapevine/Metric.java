@@ -68,7 +68,8 @@ public enum Metric {
     STATE_WRITES_REJECTED(Type.COUNTER, "Writes that were rejected, for example by a quota or a full queue"),
     STATE_WRITE_QUEUE_BYTES(Type.GAUGE, "Memory of the writes that are not applied yet"),
     STATE_WRITE_WAIT(Type.TIMER, "Wait of each batch of writes that could not be acknowledged at once"),
-    STATE_MAX_SEPARATION(Type.TIME_GAUGE, "Time for which a member that returns now can have been apart, and still merge"),
+    STATE_MAX_SEPARATION(
+            Type.TIME_GAUGE, "Time for which a member that returns now can have been apart, and still merge"),
     STATE_LAG(Type.TIME_GAUGE, "Age of the oldest write of this node that some member may lack"),
     STATE_STALENESS(Type.TIME_GAUGE, "Time since this node last knew that it had all the state that a peer had"),
     DISK_FSYNCS(Type.TIMER, "Fsyncs of the write-ahead log"),

@@ -47,7 +47,8 @@ public sealed interface ManagementRequest<R extends Record> {
     record Keys() implements ManagementRequest<KeysReport> {}
 
     /** @param from the {@code next} of the previous page; empty for the first */
-    record Export(List<String> collections, boolean ofSetAside, String from) implements ManagementRequest<ExportReport> {}
+    record Export(List<String> collections, boolean ofSetAside, String from)
+            implements ManagementRequest<ExportReport> {}
 
     record ListSetAside() implements ManagementRequest<SetAsideReport> {}
 

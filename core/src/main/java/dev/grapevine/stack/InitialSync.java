@@ -231,7 +231,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             boolean isNew = before == null || response.isInSync() && !before.isInSync;
             List<ProtocolRange> missing = isNew || before == null ? new ArrayList<>(response.ranges()) : before.missing;
             missing.removeIf(range -> !latest.containsKey(range.range().source())); // expired meanwhile
-            missing.replaceAll(range -> renew.apply(range, latest.getOrDefault(range.range().source(), range.range())));
+            missing.replaceAll(range ->
+                    renew.apply(range, latest.getOrDefault(range.range().source(), range.range())));
             wait.targets.put(from, new Target(response.isInSync(), knowsInSyncMember, missing));
         }
     }

@@ -49,13 +49,26 @@ public record ProtocolSettings(
             long stateBytesPerSecond,
             long historyNanos,
             boolean persistState) {
-        this(bufferBytes, topicBufferBytes, stateBytesPerSecond,StateSettings.DEFAULT_SEPARATION_NANOS, historyNanos, persistState, Limits.DEFAULT);
+        this(
+                bufferBytes,
+                topicBufferBytes,
+                stateBytesPerSecond,
+                StateSettings.DEFAULT_SEPARATION_NANOS,
+                historyNanos,
+                persistState,
+                Limits.DEFAULT);
     }
 
     /** Returns a copy with different {@link #limits}. */
     public ProtocolSettings withLimits(Limits shrunk) {
         return new ProtocolSettings(
-                bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, shrunk);
+                bufferBytes,
+                topicBufferBytes,
+                stateBytesPerSecond,
+                maxSeparationNanos,
+                historyNanos,
+                persistState,
+                shrunk);
     }
 
     /**
@@ -64,31 +77,37 @@ public record ProtocolSettings(
      */
     public ProtocolSettings forHeap(long heapBytes) {
         long bytes = Math.clamp(heapBytes / 16, MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
-        return new ProtocolSettings(bytes, bytes / 2, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, limits);
+        return new ProtocolSettings(
+                bytes, bytes / 2, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #topicBufferBytes}. */
     public ProtocolSettings withTopicBufferBytes(long bytes) {
-        return new ProtocolSettings(bufferBytes, bytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, limits);
+        return new ProtocolSettings(
+                bufferBytes, bytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #stateBytesPerSecond}. */
     public ProtocolSettings withStateBytesPerSecond(long bytes) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, bytes, maxSeparationNanos, historyNanos, persistState, limits);
+        return new ProtocolSettings(
+                bufferBytes, topicBufferBytes, bytes, maxSeparationNanos, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #maxSeparationNanos}. */
     public ProtocolSettings withMaxSeparationNanos(long nanos) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, nanos, historyNanos, persistState, limits);
+        return new ProtocolSettings(
+                bufferBytes, topicBufferBytes, stateBytesPerSecond, nanos, historyNanos, persistState, limits);
     }
 
     /** Returns a copy with a different {@link #persistState}. */
     public ProtocolSettings withPersistState(boolean persist) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persist, limits);
+        return new ProtocolSettings(
+                bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, historyNanos, persist, limits);
     }
 
     /** Returns a copy with a different {@link #historyNanos}. */
     public ProtocolSettings withHistoryNanos(long nanos) {
-        return new ProtocolSettings(bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, nanos, persistState, limits);
+        return new ProtocolSettings(
+                bufferBytes, topicBufferBytes, stateBytesPerSecond, maxSeparationNanos, nanos, persistState, limits);
     }
 }

@@ -81,8 +81,8 @@ final class AuditVote {
 
     void onBallot(Address from, Ballot ballot) {
         List<StateKey> keys = ballot.entries().stream().map(KeyedEntry::key).toList();
-        boolean matches = ballot.id() == poll.id()
-                && keys.equals(poll.keys().subList(0, Math.min(keys.size(), own.size())));
+        boolean matches =
+                ballot.id() == poll.id() && keys.equals(poll.keys().subList(0, Math.min(keys.size(), own.size())));
         if (matches && voters.contains(from)) ballots.putIfAbsent(from, ballot);
     }
 
@@ -123,7 +123,8 @@ final class AuditVote {
             Map<Address, Entry> votes = new LinkedHashMap<>();
             for (Map.Entry<Address, Ballot> ballot : valid.entrySet())
                 if (i < ballot.getValue().entries().size())
-                    votes.put(ballot.getKey(), ballot.getValue().entries().get(i).entry());
+                    votes.put(
+                            ballot.getKey(), ballot.getValue().entries().get(i).entry());
             if (votes.values().stream().allMatch(local::hasValuesOf)) continue;
             if (votes.values().stream().allMatch(this::predatesVote)) verdicts.add(verdict(key, local, votes));
         }

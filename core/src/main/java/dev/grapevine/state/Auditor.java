@@ -190,7 +190,8 @@ final class Auditor {
             if (entries.size() == AuditMessage.MAX_KEYS) break;
             Map.Entry<StateKey, Suspect> next = iterator.next();
             Suspect suspect = next.getValue();
-            if (first != null && !(first.peer.equals(suspect.peer) && first.tellsOthers == suspect.tellsOthers)) continue;
+            if (first != null && !(first.peer.equals(suspect.peer) && first.tellsOthers == suspect.tellsOthers))
+                continue;
             Entry entry = store.entryOf(next.getKey());
             if (!entry.hasValuesOf(suspect.entry)) {
                 iterator.remove();
@@ -218,7 +219,9 @@ final class Auditor {
         if (!mayVote) return;
         List<Verdict> verdicts = ended.count();
         for (StateKey key : ended.leftOut())
-            suspect(key, new Suspect(store.entryOf(key), first.peer, first.completed, context.nowNanos, first.tellsOthers));
+            suspect(
+                    key,
+                    new Suspect(store.entryOf(key), first.peer, first.completed, context.nowNanos, first.tellsOthers));
 
         Map<Address, List<StateKey>> outvoted = new LinkedHashMap<>();
         for (Verdict verdict : verdicts) {
@@ -251,6 +254,7 @@ final class Auditor {
         if (!dropped.isEmpty())
             context.publish(new StateEvent.SetAside(
                     dropped, "a majority of the replicas does not have these values", context.nowNanos));
-        if (!repaired.isEmpty() || !unresolved.isEmpty()) context.publish(new StateEvent.Diverged(repaired, unresolved));
+        if (!repaired.isEmpty() || !unresolved.isEmpty())
+            context.publish(new StateEvent.Diverged(repaired, unresolved));
     }
 }

@@ -139,8 +139,7 @@ final class Checkpointer {
     private @Nullable Checkpoint nextHorizon(long nowMillis) {
         List<Checkpoint> cuts =
                 checkpoints.cuts().stream().filter(cut -> cut.id() <= settled).toList();
-        boolean shortens =
-                bytes() > maxBytes() && context.nowNanos - shortenedNanos >= context.settings.collectNanos();
+        boolean shortens = bytes() > maxBytes() && context.nowNanos - shortenedNanos >= context.settings.collectNanos();
         int count = shortens ? Math.ceilDiv(cuts.size(), SHARE_FORGOTTEN_AT_ONCE) : 0;
         while (count < cuts.size() && isOld(cuts.get(count), nowMillis)) count++;
         // A clock that was ahead must not hold back the checkpoints after its own.

@@ -15,7 +15,9 @@ public record CompletedUpdates(VersionVector versions, List<Long> checkpoints) {
     /** Returns what a store has completed now, including the node state of these members. */
     static CompletedUpdates of(StateStore store, Set<String> owners) {
         return new CompletedUpdates(
-                store.logs.vector(log -> log.origin.shared() && !log.isArchived() || owners.contains(log.origin.node()) ? log.complete : 0),
+                store.logs.vector(log -> log.origin.shared() && !log.isArchived() || owners.contains(log.origin.node())
+                        ? log.complete
+                        : 0),
                 store.checkpoints.heads());
     }
 

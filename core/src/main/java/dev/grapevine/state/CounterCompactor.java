@@ -24,7 +24,8 @@ final class CounterCompactor {
     private final Watches watches;
     private final Set<String> candidates =
             new TreeSet<>(); // includes the namespaces of all counters that have a next step
-    private final Set<String> crowded = new TreeSet<>(); // those that may get one when a member goes, or the horizon moves
+    private final Set<String> crowded =
+            new TreeSet<>(); // those that may get one when a member goes, or the horizon moves
     private Watches.@Nullable Watch watch;
     private long nextCompareNanos;
     private long horizon; // when the candidates were last chosen

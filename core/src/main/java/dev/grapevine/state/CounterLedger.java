@@ -24,7 +24,10 @@ final class CounterLedger {
     private record Line(long foldedMillis, CounterTotals totals, boolean isDeleted) {
         Line max(Line other) {
             boolean deleted = isDeleted || other.isDeleted;
-            return new Line(Math.max(foldedMillis, other.foldedMillis), deleted ? CounterTotals.NONE : totals.max(other.totals), deleted);
+            return new Line(
+                    Math.max(foldedMillis, other.foldedMillis),
+                    deleted ? CounterTotals.NONE : totals.max(other.totals),
+                    deleted);
         }
     }
 
@@ -48,7 +51,9 @@ final class CounterLedger {
 
     /** Adds a line for a run, unless it has one. */
     void add(long run, long foldedMillis, CounterTotals totals) {
-        lines.putIfAbsent(run, new Line(Math.min(Math.max(foldedMillis, watermark + 1), CounterRun.MAX_TIMESTAMP), totals, false));
+        lines.putIfAbsent(
+                run,
+                new Line(Math.min(Math.max(foldedMillis, watermark + 1), CounterRun.MAX_TIMESTAMP), totals, false));
     }
 
     /** Raises the totals of a run, if it has a line. */

@@ -121,7 +121,9 @@ public final class CounterState {
 
     /** Returns a timestamp above that of every run. */
     long nextTimestamp() {
-        return Math.min(CounterRun.MAX_TIMESTAMP, 1 + (undeleted.isEmpty() ? 0 : undeleted.getLast().timestamp()));
+        return Math.min(
+                CounterRun.MAX_TIMESTAMP,
+                1 + (undeleted.isEmpty() ? 0 : undeleted.getLast().timestamp()));
     }
 
     /** Returns whether the counter has lines that a later horizon turns into a sum. */
@@ -141,7 +143,10 @@ public final class CounterState {
         CounterLedger next = new CounterLedger();
         next.join(ledger);
         next.delete(isDeleted);
-        CounterRun holder = undeleted.stream().filter(run -> run.ledger() != null).findFirst().orElse(null);
+        CounterRun holder = undeleted.stream()
+                .filter(run -> run.ledger() != null)
+                .findFirst()
+                .orElse(null);
         return new Compaction(List.of(), next.isSameAs(ledger) ? null : holder, next);
     }
 

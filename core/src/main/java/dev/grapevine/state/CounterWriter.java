@@ -5,7 +5,6 @@ import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateCommand.Increment;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** Applies this node's changes of counters, each to the {@linkplain CounterRun run} that it has open. */
 final class CounterWriter {
@@ -101,7 +100,8 @@ final class CounterWriter {
     /** Deletes all entries in the collection of this key. */
     LocalWrite delete(StateKey counter) {
         Map<StateKey, Entry> entries = CounterState.entries(store, counter.namespace());
-        for (CounterState view : CounterState.of(entries)) CounterDeletes.add(counter.namespace(), view.runs(), context);
+        for (CounterState view : CounterState.of(entries))
+            CounterDeletes.add(counter.namespace(), view.runs(), context);
         long version = 0;
         for (StateKey key : entries.keySet()) version = store.remove(context.sharedOrigin, key, null);
         return new LocalWrite(counter, context.sharedOrigin, version);

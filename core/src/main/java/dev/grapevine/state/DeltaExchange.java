@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Encoded;
@@ -129,11 +130,22 @@ final class DeltaExchange {
 
     /** Returns whether the log may have a gap that ordinary gossip will not fill. */
     boolean isStuck(OriginLog log) {
+        return isStuck(log, log.ended);
+    }
+
+    /** Like {@link #isStuck}, given a peer with other updates beyond the gap. A pull begins at the gap, and may not reach those. */
+    boolean isStuckBehindPeer(OriginLog log) {
+        Member writer =
+                log.origin.shared() ? context.members.writer(log.origin) : context.members.get(log.origin.node());
+        return isStuck(log, log.ended || writer == null || !writer.isLive());
+    }
+
+    private boolean isStuck(OriginLog log, boolean isWriterAway) {
         long timeoutNanos = 2 * Followers.SILENT_INTERVALS * context.settings.intervalNanos(); // two pulls
         // A large transfer is in progress. A full reconciliation now would send it twice.
         if (context.nowNanos - truncatedNanos <= timeoutNanos) return false;
         // While this origin's updates still arrive, they usually fill the gap.
-        return (log.mayHaveGap() || log.ended && log.hasOutOfOrderUpdates())
+        return (log.mayHaveGap() || isWriterAway && log.hasOutOfOrderUpdates())
                 && context.nowNanos - log.changedNanos > timeoutNanos;
     }
 }

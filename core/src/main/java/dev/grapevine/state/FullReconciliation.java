@@ -159,7 +159,8 @@ final class FullReconciliation {
             if (unsent != null) unsent.onReplaced(key, before);
             // Node state that is dropped with its process was not deleted. The peer may not have heard of that end yet.
             if (session.completed != null && after.isAbsent() && !before.isAbsent() && !key.isShared())
-                session.completed = withoutDropped(session.completed, before.context().origin(0));
+                session.completed =
+                        withoutDropped(session.completed, before.context().origin(0));
         }
     }
 
@@ -401,7 +402,8 @@ final class FullReconciliation {
                 yield ids.localOnly(listed);
             }
             case CHANGED -> {
-                keys.removeIf(key -> Arrays.binarySearch(listed, store.entryOf(key).id(key)) >= 0);
+                keys.removeIf(
+                        key -> Arrays.binarySearch(listed, store.entryOf(key).id(key)) >= 0);
                 yield new long[0];
             }
         };

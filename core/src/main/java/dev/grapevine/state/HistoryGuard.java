@@ -8,8 +8,8 @@ import dev.grapevine.state.StateMessage.Handshake;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -58,7 +58,7 @@ final class HistoryGuard {
     }
 
     /**
-     * Returns when this side was started from its disks, if it has since neither met a member that kept running nor made
+     * Returns when this side was started from its disks, if it has since neither caught up with a member that kept running nor made
      * a checkpoint; otherwise 0.
      */
     long resumedMillis() {
@@ -75,14 +75,20 @@ final class HistoryGuard {
     /** Returns whether to handle a message with this stamp. */
     boolean admits(Address from, Stamp stamp) {
         if (awaitsGeneration != null) return false;
-        if (stamp.cluster() != 0 && checkpoints.horizon().cluster() == 0) setHorizon(new Horizon(stamp.cluster(), 0, 0));
+        if (stamp.cluster() != 0 && checkpoints.horizon().cluster() == 0)
+            setHorizon(new Horizon(stamp.cluster(), 0, 0));
         if (!canMerge(stamp)) {
             if (outbox.hasSpareGossipBytes()) outbox.send(from, new Handshake(lineage(), false));
             return false;
         }
         hasHeardPeer = true;
-        if (!stamp.isResumed() && !stamp.equals(Stamp.NONE)) resumedMillis = 0;
+        if (resumedMillis != 0 && !stamp.isResumed() && hasPassed(stamp.newest())) resumedMillis = 0;
         return true;
+    }
+
+    private boolean hasPassed(int checkpoint) {
+        return checkpoint == (int) checkpoints.horizon().id()
+                || checkpoints.passed().keySet().stream().anyMatch(id -> checkpoint == id.intValue());
     }
 
     private boolean canMerge(Stamp stamp) {
@@ -116,8 +122,9 @@ final class HistoryGuard {
             if (!own.canFollow(peer)) join(peer);
             else if (isNew) setHorizon(peer.horizon());
             if (isNew) exchange.accept(from);
-        } else if (!peer.canFollow(own) && !peer.canJoin(own) && context.members.livePeers().contains(from))
-            onConflict(from, own, peer);
+        } else if (!peer.canFollow(own)
+                && !peer.canJoin(own)
+                && context.members.livePeers().contains(from)) onConflict(from, own, peer);
         if (poll != null && poll.isLost(own)) giveWay(poll.rival);
         if (!handshake.isReply()) outbox.send(from, new Handshake(lineage(), true));
     }
@@ -213,7 +220,9 @@ final class HistoryGuard {
             if (context.store.visible.usage.collectionCount() > 0
                     && !context.isJoining
                     && context.view.selfIndex() == 0
-                    && context.view.size() >= context.members.minLive()
+                    && context.view.size()
+                            >= Math.max(
+                                    context.members.minLive(), context.node().liveMembers())
                     && (hasHeardPeer || context.view.size() == 1 && !isFromDisk)) found();
         }
         if (resumedMillis != 0

@@ -28,7 +28,8 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis) {
         return !horizon.hasForgotten()
                 && other.horizon.cluster() != 0
                 && horizon.foundedMillis() > Horizon.millisOf(other.horizon.checkpoint())
-                && (horizon.cluster() == 0 || horizon.cluster() > other.horizon.cluster() && !isOtherInstallation(other));
+                && (horizon.cluster() == 0
+                        || horizon.cluster() > other.horizon.cluster() && !isOtherInstallation(other));
     }
 
     /** Two that were founded apart are one installation only if they meet while they run, and not by way of a disk. */
@@ -45,8 +46,6 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis) {
 
     Lineage visitFields(Fields f) {
         return new Lineage(
-                horizon.visitFields(f),
-                Checkpoint.visitIds(passed, f),
-                f.varint(resumedMillis, 0, Horizon.MAX_MILLIS));
+                horizon.visitFields(f), Checkpoint.visitIds(passed, f), f.varint(resumedMillis, 0, Horizon.MAX_MILLIS));
     }
 }

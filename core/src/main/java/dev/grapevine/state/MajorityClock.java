@@ -57,7 +57,8 @@ final class MajorityClock {
             byHost.computeIfAbsent(hostOf(member), host -> new ArrayList<>()).add(member.address());
         byHost.remove(ownHost);
         isOnlyHostLeft = byHost.isEmpty()
-                && context.members.all().stream().anyMatch(member -> !hostOf(member).equals(ownHost));
+                && context.members.all().stream()
+                        .anyMatch(member -> !hostOf(member).equals(ownHost));
 
         awaited.clear();
         List<List<Address>> hosts = new ArrayList<>(byHost.values());
@@ -78,7 +79,8 @@ final class MajorityClock {
     }
 
     private TimeReply ownReading() {
-        return new TimeReply(context.clock.wallMillis(), context.clockOffsetMillis() - startOffsetMillis > MIN_STEP_MILLIS);
+        return new TimeReply(
+                context.clock.wallMillis(), context.clockOffsetMillis() - startOffsetMillis > MIN_STEP_MILLIS);
     }
 
     private void add(TimeReply reading) {

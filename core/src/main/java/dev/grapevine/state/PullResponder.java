@@ -25,7 +25,8 @@ final class PullResponder {
     private static final int MAX_STEPS_PER_INPUT = 8;
 
     /** A pull, or the rest of it. {@code pullId} is 0 for a gossip request, which gets one step at most. */
-    private record Waiting(int pullId, int maxBytes, Map<Long, Long> versions, List<VersionRange> held, long untilNanos) {}
+    private record Waiting(
+            int pullId, int maxBytes, Map<Long, Long> versions, List<VersionRange> held, long untilNanos) {}
 
     private final ReplicaContext context;
     private final Outbox outbox;
@@ -41,7 +42,12 @@ final class PullResponder {
 
     void onPull(Address from, Pull pull) {
         if (pull.maxBytes() == 0) return;
-        add(from, pull.id(), Math.min(pull.maxBytes(), PullWindow.MAX_BYTES), OriginVersion.byOrigin(pull.versions()), pull.held());
+        add(
+                from,
+                pull.id(),
+                Math.min(pull.maxBytes(), PullWindow.MAX_BYTES),
+                OriginVersion.byOrigin(pull.versions()),
+                pull.held());
     }
 
     /** Queues a gossip request that has to wait for the bandwidth limit. */

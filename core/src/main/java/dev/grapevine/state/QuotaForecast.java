@@ -43,8 +43,7 @@ public final class QuotaForecast {
                     "the values of the key take " + siblingBytes + " bytes, the limit is " + SiblingLimit.MAX_BYTES);
         Entry replaced = store.get(key);
         long growth = bytes;
-        if (replaced != null)
-            for (Sibling sibling : replaced.liveSiblings()) growth -= StateUsage.bytes(key, sibling);
+        if (replaced != null) for (Sibling sibling : replaced.liveSiblings()) growth -= StateUsage.bytes(key, sibling);
         // Beyond the quota of a multi-value map, the values of other writers make no room.
         grow(key, growth, growth <= 0 && (Namespaces.isLww(key) || Namespaces.isSet(key)));
     }

@@ -68,7 +68,10 @@ final class SliceReader {
         for (Sibling sibling : entry.siblings()) {
             if (!sibling.origin().equals(origin)) continue;
             hash = Hash.join(Hash.join(hash, sibling.hash()), Hash.join(sibling.timestamp(), sibling.deadlineMillis()));
-            hash = Hash.join(hash, SipHash.of(sibling.value().isDelete() ? 1 : 0, sibling.value().bytes()));
+            hash = Hash.join(
+                    hash,
+                    SipHash.of(
+                            sibling.value().isDelete() ? 1 : 0, sibling.value().bytes()));
         }
         return OriginLogRegistry.fold(hash);
     }

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * #MAX_WAIT_NANOS}. That is safe: a member that has missed a tombstone needs a {@link FullReconciliation}, as after a failure.
  */
 final class StabilityTracker {
-    // A choice between the memory for tombstones and the full reconciliations of members that lag. With the delay of the
+    // A choice between the memory for tombstones and the full reconciliations of members that lag. With the delay of
+    // the
     // samples it stays within the 40 s of the guarantee tombstones-are-collected.
     private static final long MAX_WAIT_NANOS = 25_000_000_000L;
     private static final long SAMPLE_SPACING_NANOS = MAX_WAIT_NANOS / 5;

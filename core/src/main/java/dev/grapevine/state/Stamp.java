@@ -17,7 +17,8 @@ record Stamp(long cluster, int horizon, int newest, boolean isResumed) {
     static final int BYTES = 10;
 
     static Stamp of(Horizon horizon, long newest, boolean isResumed) {
-        return new Stamp(newest == horizon.cluster() && !isResumed ? newest : 0, (int) horizon.id(), (int) newest, isResumed);
+        return new Stamp(
+                newest == horizon.cluster() && !isResumed ? newest : 0, (int) horizon.id(), (int) newest, isResumed);
     }
 
     Stamp visitFields(Fields f) {

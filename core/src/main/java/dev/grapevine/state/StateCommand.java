@@ -116,7 +116,10 @@ public sealed interface StateCommand extends Command {
         @Override
         public void check() {
             new Write(key, value, null, true).check();
-            if (!Namespaces.isLww(key) || timestamp <= 0 || deadlineMillis < 0 || deadlineMillis > Sibling.MAX_DEADLINE_MILLIS)
+            if (!Namespaces.isLww(key)
+                    || timestamp <= 0
+                    || deadlineMillis < 0
+                    || deadlineMillis > Sibling.MAX_DEADLINE_MILLIS)
                 throw new IllegalArgumentException(
                         key + " cannot have the timestamp " + timestamp + " and the deadline " + deadlineMillis);
         }

@@ -403,7 +403,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         for (OriginLog log : stuck) stuckSinceNanos.putIfAbsent(log, context.nowNanos);
         for (OriginLog log : stuck) {
             long sinceNanos = Math.max(log.changedNanos, stuckSinceNanos.getOrDefault(log, context.nowNanos));
-            if (log.ended && !context.isJoining && context.members.unreachable().isEmpty() && context.nowNanos - sinceNanos >= LOST_UPDATE_NANOS) {
+            if (log.ended
+                    && !context.isJoining
+                    && context.members.unreachable().isEmpty()
+                    && context.nowNanos - sinceNanos >= LOST_UPDATE_NANOS) {
                 log.markComplete(Math.max(log.lastVersion(), log.requiredVersion));
                 store.logs.onLogChanged(log);
                 rounds.extend(false);
@@ -696,7 +699,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     /** Returns a digest that is equal on nodes with the same updates; 0 for none. */
     int digest() {
-        return OriginLogRegistry.fold(store.logs.hash() + store.checkpoints.horizon().id());
+        return OriginLogRegistry.fold(
+                store.logs.hash() + store.checkpoints.horizon().id());
     }
 
     /** Returns the origin of this node's node state. */

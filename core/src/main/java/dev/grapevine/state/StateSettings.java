@@ -12,7 +12,12 @@ import dev.grapevine.core.Limits;
  * @param maxSeparationNanos for how long deletes and ended processes are remembered, {@code >= MIN_SEPARATION_NANOS}
  */
 public record StateSettings(
-        long intervalNanos, long heartbeatNanos, long bytesPerSecond, long maxBytes, long maxSeparationNanos, Limits limits) {
+        long intervalNanos,
+        long heartbeatNanos,
+        long bytesPerSecond,
+        long maxBytes,
+        long maxSeparationNanos,
+        Limits limits) {
     /** The {@link #bytesPerSecond} with which only the network and the receivers set the pace. */
     public static final long UNLIMITED = Long.MAX_VALUE;
 

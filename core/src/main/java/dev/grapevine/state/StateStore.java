@@ -362,7 +362,8 @@ public final class StateStore {
      */
     void apply(Segment segment, Set<StateKey> keysInMessage) {
         OriginLog log = logs.of(segment.origin());
-        // Only a full reconciliation can fill that gap. But a range after it lacks nothing, and is kept for when it has.
+        // Only a full reconciliation can fill that gap. But a range after it lacks nothing, and is kept for when it
+        // has.
         boolean isAfterGap = segment.from() > log.maxVersion && segment.from() >= segment.collected();
         if (segment.collected() > log.complete && !isAfterGap) return;
         long to = segment.to();

@@ -85,8 +85,7 @@ final class StorageCodec {
 
     static byte[] progress(OriginLog log) {
         Fields out = Fields.growingWriter();
-        for (long version : new long[] {log.complete, log.collected})
-            out.varint(version, 0, Origin.MAX_VERSION);
+        for (long version : new long[] {log.complete, log.collected}) out.varint(version, 0, Origin.MAX_VERSION);
         return out.toByteArray();
     }
 

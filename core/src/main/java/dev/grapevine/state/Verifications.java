@@ -80,8 +80,10 @@ final class Verifications {
 
     void onStep() {
         running.forEach((id, verification) -> {
-            verification.awaited.values().removeIf(name -> !(context.members.get(name) instanceof Member member
-                    && member.isLive()));
+            verification
+                    .awaited
+                    .values()
+                    .removeIf(name -> !(context.members.get(name) instanceof Member member && member.isLive()));
             ask(id, verification);
         });
     }

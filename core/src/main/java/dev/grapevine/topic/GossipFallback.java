@@ -59,13 +59,15 @@ record GossipFallback(TopicContext context) {
     /** Adds the last run of consecutive batches, as far as they are recent. Anti-entropy has had time for the older ones. */
     private void addNewest(PublisherLog log, List<Available> news) {
         int count = 0;
-        for (Map.Entry<Long, PublisherLog.Retained> batch : log.retained.reversed().entrySet()) {
+        for (Map.Entry<Long, PublisherLog.Retained> batch :
+                log.retained.reversed().entrySet()) {
             if (count == MAX_RANGE
                     || batch.getKey() != log.retained.lastKey() - count
                     || context.nowNanos - batch.getValue().receivedNanos > TopicProtocol.CUT_OFF_NANOS) break;
             count++;
         }
         if (count > 0)
-            news.add(new Available(log.key, log.retained.lastKey(), log.retained.lastEntry().getValue().hops, count - 1));
+            news.add(new Available(
+                    log.key, log.retained.lastKey(), log.retained.lastEntry().getValue().hops, count - 1));
     }
 }

@@ -169,7 +169,8 @@ final class PeerLink {
     /** Returns for how long the peer has sent nothing while batches were in flight. */
     long silentNanos() {
         if (inFlight.isEmpty()) return 0;
-        return context.nowNanos - Math.max(heardNanos, inFlight.values().iterator().next().sentNanos);
+        return context.nowNanos
+                - Math.max(heardNanos, inFlight.values().iterator().next().sentNanos);
     }
 
     /** Returns whether it has lately replaced a failed neighbor and has sent nothing since, so it may have failed with that one. */

@@ -135,7 +135,8 @@ final class TopicSequences {
         }
         if (TopicSummary.mayContainAny(lostTopics, context.subscribed)) {
             List<String> accounted = topics.entrySet().stream()
-                    .filter(topic -> topic.getValue().accountedAfter <= lostAfter && topic.getValue().number >= lostUpTo)
+                    .filter(topic ->
+                            topic.getValue().accountedAfter <= lostAfter && topic.getValue().number >= lostUpTo)
                     .map(Map.Entry::getKey)
                     .toList();
             context.lost += lost;

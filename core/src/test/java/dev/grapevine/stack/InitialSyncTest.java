@@ -80,8 +80,8 @@ class InitialSyncTest {
         ProtocolNet.Reply reply = net.submit(1, new SyncCommand.Await(60 * SECOND));
         for (ProtocolRange range : List.of(ONLY_THE_WRITERS, new ProtocolRange(40, new SequenceRange(7, 1, 1)))) {
             assertThat(reply.isDone()).isFalse();
-            var inSync =
-                    new SyncMessage.Response(true, List.of(new SyncMessage.Identity("n0", 1)), false, List.of(range), 0);
+            var inSync = new SyncMessage.Response(
+                    true, List.of(new SyncMessage.Identity("n0", 1)), false, List.of(range), 0);
             net.inject(1, new Protocol.Input.Received<>(net.address(WRITER), inSync));
         }
         assertThat(reply.isDone()).isTrue();

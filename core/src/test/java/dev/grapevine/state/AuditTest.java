@@ -30,7 +30,9 @@ class AuditTest {
             Sibling old = entry.latest();
             Sibling changed = new Sibling(old.origin(), old.version(), old.timestamp(), Value.of(bytes("bad")));
             if (this == LOST_ROW) store.collect(key, entry, Entry.ABSENT);
-            else store.replace(key, entry, new Entry(entry.context(), this == LOST_VALUE ? List.of() : List.of(changed)));
+            else
+                store.replace(
+                        key, entry, new Entry(entry.context(), this == LOST_VALUE ? List.of() : List.of(changed)));
             store.visible.changes.clear();
         }
     }
@@ -55,7 +57,10 @@ class AuditTest {
     }
 
     private static <T> List<T> events(StateCluster cluster, Class<T> type) {
-        return cluster.published.stream().filter(type::isInstance).map(type::cast).toList();
+        return cluster.published.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .toList();
     }
 
     private static void runUnderLoad(StateCluster cluster, int seconds) {
@@ -137,7 +142,8 @@ class AuditTest {
         cluster.runFor(30 * SECOND);
 
         assertThat(values(cluster, KEY)).startsWith("paid", "-");
-        assertThat(events(cluster, StateEvent.Diverged.class)).contains(new StateEvent.Diverged(List.of(), List.of(KEY)));
+        assertThat(events(cluster, StateEvent.Diverged.class))
+                .contains(new StateEvent.Diverged(List.of(), List.of(KEY)));
     }
 
     @Test
@@ -158,7 +164,8 @@ class AuditTest {
         Segment notice = Segment.collectedNotice(cluster.nodes[2].sharedOrigin(), 0, 9);
         List<StateMessage> sent = new ArrayList<>();
         cluster.onSend = sent::add;
-        cluster.inject(1, new Input.Received<>(StateCluster.address(2), new StateMessage.Delta(List.of(notice), false)));
+        cluster.inject(
+                1, new Input.Received<>(StateCluster.address(2), new StateMessage.Delta(List.of(notice), false)));
         cluster.runFor(SECOND);
 
         assertThat(sent).hasAtLeastOneElementOfType(StateMessage.Finished.class);
@@ -174,7 +181,8 @@ class AuditTest {
                 .toList();
         for (StateKey key : keys) cluster.put(1, key, new byte[400]);
         assertThat(cluster.runUntilConverged(30 * SECOND)).isNotNegative();
-        assertThat(verify(cluster, 0)).isEqualTo(new AuditResult(List.of("n100", "n101", "n102"), List.of(), List.of()));
+        assertThat(verify(cluster, 0))
+                .isEqualTo(new AuditResult(List.of("n100", "n101", "n102"), List.of(), List.of()));
 
         for (StateKey key : keys.subList(4_500, 6_000)) Damage.LOST_ROW.apply(cluster.nodes[2].store(), key);
         assertThat(verify(cluster, 0).differences())

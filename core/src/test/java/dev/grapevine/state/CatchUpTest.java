@@ -27,10 +27,12 @@ class CatchUpTest {
     void anyNumberOfKeysMayChangeDuringTheComparison() {
         DrivenReplica node = new DrivenReplica(StateSettings.UNLIMITED);
         node.missTombstones();
-        int exchange = node.sent(StateMessage.Comparison.class).getFirst().message().exchange();
+        int exchange =
+                node.sent(StateMessage.Comparison.class).getFirst().message().exchange();
         for (int i = 0; i < 5_000; i++) node.put("k" + i, 1);
         node.receive(
-                1, new StateMessage.Comparison(new ReconcileMessage.StatusReply(exchange, ReconcileMessage.Status.SAME)));
+                1,
+                new StateMessage.Comparison(new ReconcileMessage.StatusReply(exchange, ReconcileMessage.Status.SAME)));
 
         assertThat(node.sent(Fetch.class)).hasSize(1);
     }

@@ -183,15 +183,7 @@ class ExchangeRulesTest {
     void aReconciliationThatLeavesAGapBacksOff() {
         node.receive(1, truncated(REMOTE, 0));
         VersionVector none = VersionVector.EMPTY;
-        node.receive(
-                1,
-                new StateMessage.Finished(
-                        reconcileUntilFetch(),
-                        0,
-                        new long[0],
-                        none,
-                        none,
-                        new long[0]));
+        node.receive(1, new StateMessage.Finished(reconcileUntilFetch(), 0, new long[0], none, none, new long[0]));
         node.runFor(INTERVAL);
         node.missTombstones();
         assertThat(node.sent(Comparison.class)).isEmpty();
@@ -202,7 +194,8 @@ class ExchangeRulesTest {
         for (int i = 0; i < 20; i++) node.put("k" + i, 1_000);
         for (int exchange = 1; exchange <= 2; exchange++) {
             node.receive(1, new Comparison(new ReconcileMessage.Compare(exchange, 0, 0, new byte[12])));
-            node.receive(1, new StateMessage.Fetch(exchange, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
+            node.receive(
+                    1, new StateMessage.Fetch(exchange, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
         }
         node.receive(1, new StateMessage.PullEntries(1, PullWindow.MAX_BYTES));
         assertThat(node.sent(StateMessage.Entries.class)).isEmpty();

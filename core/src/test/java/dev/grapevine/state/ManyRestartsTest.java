@@ -19,7 +19,8 @@ class ManyRestartsTest {
     private static final int WINDOW = 500;
     private static final long INTERVAL = 200_000_000L;
 
-    private final StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL).withMaxSeparationNanos(WINDOW * 17 * INTERVAL / 2), 1);
+    private final StateCluster cluster =
+            new StateCluster(2, StateCluster.settings(INTERVAL).withMaxSeparationNanos(WINDOW * 17 * INTERVAL / 2), 1);
 
     @Test
     @Tag("nightly")

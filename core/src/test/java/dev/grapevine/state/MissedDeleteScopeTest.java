@@ -64,7 +64,8 @@ class MissedDeleteScopeTest {
         Explorer.Search search = Explorer.explore(explorer -> {
             World world = new World(past.replicas.restartedCopy(), past.lastWrites);
             var scope = new SmallScope<>(explorer, world.replicas.net);
-            scope.runUntil(arrival -> arrival.message().get() instanceof StateMessage.Stamped(var stamp, StateMessage.Comparison comparison));
+            scope.runUntil(arrival -> arrival.message().get()
+                    instanceof StateMessage.Stamped(var stamp, StateMessage.Comparison comparison));
             scope.runWithFaults(new Bounds(TestRuns.size(6, 16), 1, 1));
             scope.settle();
             for (int node : ALL) world.hasWhatItClaims(node);
@@ -89,7 +90,8 @@ class MissedDeleteScopeTest {
         void run(Explorer explorer) {
             var scope = new SmallScope<>(explorer, replicas.net);
             replicas.checkAlways(this::hasWhatItClaims);
-            int responder = scope.runUntil(arrival -> arrival.message().get() instanceof StateMessage.Stamped(var stamp, StateMessage.Comparison comparison))
+            int responder = scope.runUntil(arrival -> arrival.message().get()
+                            instanceof StateMessage.Stamped(var stamp, StateMessage.Comparison comparison))
                     .to();
             scope.allow("restarts", replicas::restart, 0, responder);
             scope.allowOneOf(List.of(Unheard.values()), change -> writeUnheard(responder, change), responder);

@@ -228,7 +228,8 @@ class StateClusterTest {
         cluster.runFor(SECOND);
         cluster.heal();
         cluster.runFor(SECOND);
-        assertThat(cluster.nodes[1].store().logs.hash()).isEqualTo(cluster.nodes[0].store().logs.hash());
+        assertThat(cluster.nodes[1].store().logs.hash())
+                .isEqualTo(cluster.nodes[0].store().logs.hash());
         assertThat(cluster.runUntilConverged(180 * SECOND)).isPositive();
     }
 
@@ -373,7 +374,8 @@ class StateClusterTest {
     @ParameterizedTest(name = "all others were replaced meanwhile: {0}")
     @ValueSource(booleans = {false, true})
     void aLongOutageDoesNotResurrectDeletedKeys(boolean replaced) {
-        StateCluster cluster = new StateCluster(4, StateCluster.settings(INTERVAL).withMaxSeparationNanos(600 * SECOND), 1);
+        StateCluster cluster =
+                new StateCluster(4, StateCluster.settings(INTERVAL).withMaxSeparationNanos(600 * SECOND), 1);
         StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "key");
         cluster.put(0, key, utf8("old"));
         cluster.put(0, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), utf8("kept"));
@@ -387,7 +389,9 @@ class StateClusterTest {
         cluster.runFor(5 * SECOND);
         cluster.restart(1, Stores.empty());
         cluster.runFor(120 * SECOND);
-        assertThat(cluster.nodes[2].store().logs.all()).filteredOn(OriginLog::isArchived).hasSize(2);
+        assertThat(cluster.nodes[2].store().logs.all())
+                .filteredOn(OriginLog::isArchived)
+                .hasSize(2);
         for (int node = 0; replaced && node < 3; node++) {
             cluster.restart(node, Stores.empty());
             cluster.runFor(5 * SECOND);
@@ -426,7 +430,8 @@ class StateClusterTest {
     /** The preceding update was lost with the writer, so its log has a gap. */
     @Test
     void theLastUpdateOfAnEndedProcessReachesNodesThatArchivedItsLog() {
-        StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL).withMaxSeparationNanos(600 * SECOND), 1);
+        StateCluster cluster =
+                new StateCluster(3, StateCluster.settings(INTERVAL).withMaxSeparationNanos(600 * SECOND), 1);
         cluster.checkInvariants = false;
         Origin writer = new Origin("gone", 1, true);
         StateKey first = StateKey.shared("mx", "first");

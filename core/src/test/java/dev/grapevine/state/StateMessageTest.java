@@ -45,7 +45,8 @@ public class StateMessageTest {
                         new int[] {-1}, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
                 new StateMessage.Summary(new int[] {1, -2, 3, 4}, List.of()),
                 new StateMessage.Offer(List.of(new OriginVersion(5, 6, 0)), true),
-                new StateMessage.Pull(300, 1 << 20, -7, List.of(new OriginVersion(5, 6, 0)), List.of(new VersionRange(5, 8, 9))),
+                new StateMessage.Pull(
+                        300, 1 << 20, -7, List.of(new OriginVersion(5, 6, 0)), List.of(new VersionRange(5, 8, 9))),
                 new StateMessage.Delta(List.of(), true, 300, 0),
                 new StateMessage.Digests(4, List.of(0, 3), List.of(new OriginVersion(5, 6, 0))),
                 new StateMessage.Digests(0, List.of(), List.of(new OriginVersion(5, 0, 0))),
@@ -72,7 +73,11 @@ public class StateMessageTest {
                         true),
                 new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), 7, new byte[] {5}, true, true),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
-                new StateMessage.Fetch(7, StateMessage.Fetch.Scope.ALL_OTHERS, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared)),
+                new StateMessage.Fetch(
+                        7,
+                        StateMessage.Fetch.Scope.ALL_OTHERS,
+                        new long[] {1, (1L << 48) - 2},
+                        List.of(nodeStateKey, shared)),
                 new StateMessage.Entries(200, entries, true),
                 new StateMessage.PullEntries(200, 1 << 20),
                 new StateMessage.Audit(new AuditMessage.Slice(0, ranges)),
@@ -84,12 +89,7 @@ public class StateMessageTest {
                 new StateMessage.Audit(new AuditMessage.Findings(
                         5, true, List.of(new AuditResult.Difference(shared, List.of("n1", "n2"), true)))),
                 new StateMessage.Finished(
-                        7,
-                        300,
-                        new long[] {5},
-                        VersionVector.of(A, 3),
-                        VersionVector.of(NODE_STATE, 1),
-                        new long[0]),
+                        7, 300, new long[] {5}, VersionVector.of(A, 3), VersionVector.of(NODE_STATE, 1), new long[0]),
                 new StateMessage.TimeReply(1L << 40, true),
                 new StateMessage.Stamped(new Stamp(0, -7, 5, true), new StateMessage.TimeRequest()),
                 new StateMessage.Stamped(new Stamp(3, 3, 3, false), new StateMessage.TimeRequest()),

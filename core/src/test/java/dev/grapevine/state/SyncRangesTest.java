@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import static dev.grapevine.state.DrivenReplica.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.state.StateMessage.Delta;
 import java.util.List;
@@ -36,6 +37,25 @@ class SyncRangesTest {
         assertThat(hasCaughtUp()).isTrue();
         deliver(newcomer, 2);
         assertThat(hasCaughtUp()).isTrue();
+    }
+
+    /** A pull always begins at the gap, so its window never reaches the end. */
+    @Test
+    void aFailedWritersUpdatesBeyondAGapSpreadHoweverLargeTheyAre() {
+        StateCluster cluster = new StateCluster(3, StateCluster.settings(StateCluster.SECOND / 5), 1);
+        cluster.checkInvariants = false;
+        cluster.partition(0, 0, 1);
+        cluster.runFor(StateCluster.SECOND);
+        Origin origin = cluster.nodes[2].sharedOrigin();
+        for (int version = 1; version <= 20; version++) {
+            StateKey key = StateKey.shared("m", "k" + version);
+            cluster.put(2, key, new byte[50_000]);
+            var item = new Segment.Item(version, key, cluster.nodes[2].store().entryOf(key));
+            Delta delta = new Delta(List.of(new Segment(origin, version - 1, version, 0, 0, List.of(item))), false);
+            if (version > 1) cluster.inject(0, new Input.Received<>(StateCluster.address(2), delta));
+        }
+        cluster.crash(2);
+        assertThat(cluster.runUntilConverged(20 * StateCluster.SECOND)).isPositive();
     }
 
     @Test

@@ -22,7 +22,13 @@ final class ThreeReplicas {
     }
 
     ThreeReplicas(Limits limits, long maxSeparationNanos) {
-        this(new StateSettings(SECOND / 5, 60 * SECOND, StateSettings.UNLIMITED).withLimits(limits).withMaxSeparationNanos(maxSeparationNanos), List.of(new Disk(), new Disk(), new Disk()), 1, SECOND);
+        this(
+                new StateSettings(SECOND / 5, 60 * SECOND, StateSettings.UNLIMITED)
+                        .withLimits(limits)
+                        .withMaxSeparationNanos(maxSeparationNanos),
+                List.of(new Disk(), new Disk(), new Disk()),
+                1,
+                SECOND);
     }
 
     private ThreeReplicas(StateSettings settings, List<Disk> disks, long generation, long startNanos) {

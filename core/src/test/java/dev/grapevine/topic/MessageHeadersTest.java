@@ -27,7 +27,8 @@ class MessageHeadersTest {
     }
 
     private static TopicMessage payload(Runs runs) {
-        return new TopicMessage.Payload(7, null, 0, 0, false, new Batch(new Position(1, 7, 500, TopicSummary.ALL), runs));
+        return new TopicMessage.Payload(
+                7, null, 0, 0, false, new Batch(new Position(1, 7, 500, TopicSummary.ALL), runs));
     }
 
     private static Runs only(Runs runs, String topic) {

@@ -128,7 +128,8 @@ class TopicNetTest {
             assertThat(accountedFor.add(published.firstSequence())).isTrue();
         assertThat(accountedFor.size()).isEqualTo(outageSeconds < 60 ? before + 10 + after : before + after);
         for (ProtocolNet.Published published : net.events())
-            if (published.event() instanceof Lost(PublisherId publisherId, String topic, long first, long last, long nanos)) {
+            if (published.event()
+                    instanceof Lost(PublisherId publisherId, String topic, long first, long last, long nanos)) {
                 assertThat(published.node()).isEqualTo(4);
                 for (long lost = first; lost <= last; lost++)
                     assertThat(accountedFor.add(lost)).isTrue();
@@ -562,7 +563,8 @@ class TopicNetTest {
         List<String> lost = new ArrayList<>();
         for (var published : net.events()) {
             if (published.node() != node) continue;
-            if (published.event() instanceof Lost(PublisherId publisherId, String topic, long first, long last, long nanos))
+            if (published.event()
+                    instanceof Lost(PublisherId publisherId, String topic, long first, long last, long nanos))
                 lost.add(first + ".." + last);
             if (published.event() instanceof TopicEvent.Missed) lost.add("unknown");
         }

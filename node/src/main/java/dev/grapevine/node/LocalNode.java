@@ -96,6 +96,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.helpers.NOPLogger;
@@ -210,20 +211,16 @@ final class LocalNode implements Grapevine {
                         .thenCompose(done -> rings.handOff())
                         .thenRun(published::beforeDrain)
                         .thenRun(replica.writes()::stopAccepting),
-                this::saveMaps,
+                () -> saveMaps()
+                        .thenApply(unsaved -> Stream.concat(unsaved.stream(), setAside.describe())
+                                .toList()),
                 config.get(SettingTable.DRAIN_TIMEOUT),
                 () -> store == null ? collectionsOutsideBackingStore() : 0);
 
         // What operators see.
         readiness = new Readiness(members, this::services, rpc, discovery);
         health = new HealthMonitor(
-                name,
-                config.get(SettingTable.CLUSTER),
-                driver,
-                router.health(),
-                this::isClosed,
-                this::isReady,
-                log);
+                name, config.get(SettingTable.CLUSTER), driver, router.health(), this::isClosed, this::isReady, log);
         List.of(operations, rings, listeners, discovery, decodingFailures.recent, setAside)
                 .forEach(health::add);
         if (tls != null) health.add(tls);
@@ -403,7 +400,8 @@ final class LocalNode implements Grapevine {
                         result, "the initial sync of " + name + discovery.problemsInParentheses(), timeout));
         StoredMaps maps = storedMaps;
         if (maps == null) return synced;
-        return synced.thenCompose(done -> maps.whenLoaded(Math.max(0, timeoutNanos - (driver.nowNanos() - startNanos))));
+        return synced.thenCompose(
+                done -> maps.whenLoaded(Math.max(0, timeoutNanos - (driver.nowNanos() - startNanos))));
     }
 
     @Override

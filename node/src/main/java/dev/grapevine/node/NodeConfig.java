@@ -148,9 +148,9 @@ final class NodeConfig {
 
     /** Returns the protocols' settings, with memory limits for this heap size unless they were set. */
     ProtocolSettings protocolsFor(long environmentHeapBytes) {
-        ProtocolSettings settings =
-                ProtocolSettings.DEFAULT.forHeap(find(HEAP_BYTES).orElse(environmentHeapBytes))
-.withMaxSeparationNanos(get(MAX_SEPARATION).toNanos());
+        ProtocolSettings settings = ProtocolSettings.DEFAULT
+                .forHeap(find(HEAP_BYTES).orElse(environmentHeapBytes))
+                .withMaxSeparationNanos(get(MAX_SEPARATION).toNanos());
         settings = find(TOPIC_BUFFER_BYTES).map(settings::withTopicBufferBytes).orElse(settings);
         return find(STATE_BYTES_PER_SECOND)
                 .map(settings::withStateBytesPerSecond)

@@ -189,7 +189,8 @@ final class NodeLauncher {
             driver = binding.run(hosted, driverSettings().reportAdvice(reportAdvice(recorder)), router);
             if (tls != null) tls.watch(driver);
             if (!config.get(SettingTable.DISABLE_INSPECTION)) driver.command(new NodeCommand.AllowDiagnosis(VERSION));
-            LocalNode node = new LocalNode(config, binding, machine, driver, router, listeners, store, setAside, recorder, tls);
+            LocalNode node =
+                    new LocalNode(config, binding, machine, driver, router, listeners, store, setAside, recorder, tls);
             if (lookup != null) lookup.watch(driver.closed(), driver::isSuspended, driver::post);
             else if (advertise == null && binding.addresses().size() > 1)
                 driver.post(new MemberCommand.SetListenAddresses(binding.addresses()));
@@ -208,7 +209,8 @@ final class NodeLauncher {
     }
 
     /** Replays the persisted state as the machine's first inputs, before peers or the application can reach it. */
-    private void restore(StateReplica state, Machine machine, long epochMillis, NodeStore store, Consumer<Event> keeper) {
+    private void restore(
+            StateReplica state, Machine machine, long epochMillis, NodeStore store, Consumer<Event> keeper) {
         Effects effects = new Effects();
         machine.handle(new Input.WallClock(epochMillis), 0, effects);
         store.restore(state, command -> {

@@ -58,10 +58,7 @@ final class NextRelease {
                 "swim/MessageCodec",
                 "new Message.Ping(sequence(sequence, f), f.i32(target), f.i32(digest))",
                 "Added.field(\"ping-field\", f, $0)");
-        edit(
-                "state/StateMessage",
-                "new Summary(visited, versions(recent, f))",
-                "Added.field(\"state-field\", f, $0)");
+        edit("state/StateMessage", "new Summary(visited, versions(recent, f))", "Added.field(\"state-field\", f, $0)");
         edit(
                 "coordination/engine/GroupMessage",
                 "new Granted(f.varint(id), f.varint(token))",

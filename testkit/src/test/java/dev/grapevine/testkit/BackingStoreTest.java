@@ -202,7 +202,10 @@ class BackingStoreTest {
         assertThat(cluster.node(0).health().has(Kind.BACKING_STORE_FAILING)).isTrue();
 
         cutOff.clear();
-        cluster.always("the key stays deleted", ofSeconds(10), () -> flags(0).get("deleted").isEmpty());
+        cluster.always(
+                "the key stays deleted",
+                ofSeconds(10),
+                () -> flags(0).get("deleted").isEmpty());
         assertThat(cluster.node(0).health().reasons()).isEmpty();
         crashAll();
         assertAColdStartHas(Map.of("changed", "2"));
@@ -286,7 +289,8 @@ class BackingStoreTest {
         hangs = true;
         replicate(flags(0).put("k", "1"));
         assertThat(flags(1).get("k")).hasValue("1");
-        cluster.eventually("health says so", ofSeconds(25), () -> cluster.node(0).health().has(Kind.BACKING_STORE_FAILING));
+        cluster.eventually(
+                "health says so", ofSeconds(25), () -> cluster.node(0).health().has(Kind.BACKING_STORE_FAILING));
         assertThat(cluster.node(0).health().isReady()).isTrue();
 
         hangs = false;

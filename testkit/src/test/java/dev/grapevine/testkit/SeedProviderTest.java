@@ -75,7 +75,10 @@ class SeedProviderTest {
             assertThat(alone.health().has(NodeHealth.Kind.ISOLATED)).isTrue();
 
             successor.close();
-            cluster.eventually("it is the whole cluster", ofMinutes(1), () -> alone.health().isCurrent());
+            cluster.eventually(
+                    "it is the whole cluster",
+                    ofMinutes(1),
+                    () -> alone.health().isCurrent());
         }
     }
 

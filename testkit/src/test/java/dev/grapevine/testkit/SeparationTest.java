@@ -177,7 +177,8 @@ class SeparationTest {
 
         // A member returns that has run all along, and has a history of its own by now.
         partition.heal();
-        cluster.eventually("it gives way", ofMinutes(2), () -> nodesThatSetAside().contains(2));
+        cluster.eventually(
+                "it gives way", ofMinutes(2), () -> nodesThatSetAside().contains(2));
         assertAllHave(0, "kept", "version", "early");
         assertThat(nodesThatSetAside()).doesNotContain(0, 1);
         assertThatThrownBy(() -> cluster.await(unreplicated.replicatedToAll())).hasMessageContaining("set aside");
@@ -185,6 +186,59 @@ class SeparationTest {
 
         cluster.await(cluster.node(2).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
         assertThat(map(2).get("kept")).hasValue("unreplicated");
+    }
+
+    @Test
+    @Tag("slow")
+    void aVolumeThatGetsOutOfDateWhileItCatchesUpGivesWayToTheMemberThatRanOn() {
+        start(ofMinutes(30));
+        stop(1, 3, 4, 5);
+        cluster.runFor(ofSeconds(40));
+        stop(2);
+        for (int i = 0; i < 20; i++) map(0).put("large" + i, "x".repeat(100_000));
+        map(0).put("meanwhile", "v");
+        cluster.runFor(ofMinutes(30));
+
+        cluster.simulation().bandwidth(cluster.host(0), 20_000);
+        cluster.start(2);
+        cluster.eventually(
+                "one gives way", ofMinutes(1), () -> !nodesThatSetAside().isEmpty());
+
+        assertThat(nodesThatSetAside()).containsExactly(2);
+        assertThat(map(0).get("meanwhile")).hasValue("v");
+    }
+
+    @Test
+    @Tag("slow")
+    void aLeaveReportsWhatIsSetAside() {
+        start(ofMinutes(1));
+        Fault partition = cluster.partition(1);
+        map(1).put("apart", "v");
+        cluster.runFor(ofMinutes(2));
+        partition.heal();
+        cluster.eventually(
+                "it gives way", ofMinutes(2), () -> nodesThatSetAside().contains(1));
+
+        assertThat(cluster.await(cluster.node(1).leave()).unconfirmed())
+                .anyMatch(line -> line.contains("tokens") && line.contains("set aside"));
+    }
+
+    @Test
+    @Tag("slow")
+    void aNewcomerKeepsItsFirstWritesThoughTheClocksWereAhead() {
+        start(ofMinutes(1));
+        for (int node = 0; node < 6; node++)
+            cluster.simulation().setWallOffset(cluster.host(node), ofHours(1).toMillis());
+        cluster.runFor(ofMinutes(2));
+        stop(0);
+        for (int node = 0; node < 6; node++) cluster.simulation().setWallOffset(cluster.host(node), 0);
+
+        cluster.start(0);
+        map(0).put("early", "v");
+        cluster.runFor(ofSeconds(10));
+
+        assertThat(nodesThatSetAside()).isEmpty();
+        assertThat(map(1).get("early")).hasValue("v");
     }
 
     @Test
@@ -274,7 +328,8 @@ class SeparationTest {
         cluster.runFor(ofMinutes(1));
 
         partition.heal();
-        cluster.eventually("it gives way", ofMinutes(2), () -> !nodesThatSetAside().isEmpty());
+        cluster.eventually(
+                "it gives way", ofMinutes(2), () -> !nodesThatSetAside().isEmpty());
 
         assertAllHave(0, "kept", "version");
         assertThat(nodesThatSetAside()).doesNotContain(0, 1);

@@ -64,7 +64,8 @@ class SlowLinkCatchUpTest {
             Fault partition = cluster.partition(1);
             write(cluster, type, 32);
             cluster.link(Link.LAN.latency(new Latency.Constant(ofMillis(50).toNanos())));
-            for (int node = 0; node < 2; node++) cluster.simulation().bandwidth(cluster.host(node), 5 * bytesPerSecond / 2);
+            for (int node = 0; node < 2; node++)
+                cluster.simulation().bandwidth(cluster.host(node), 5 * bytesPerSecond / 2);
             partition.heal();
 
             Duration healed = cluster.now();

@@ -79,8 +79,10 @@ class StateBackupTest {
         assertThat(export(1)).isEqualTo(text);
         assertThat(state(1).counter("bytes").value()).isEqualTo(-5_000_000_000_000L);
         assertThat(state(1).lwwMap("my map", Codec.STRING).get("grüße")).hasValue("two\nlines, \"quoted\" \\");
-        assertThat(state(1).multiValueMap("carts", Codec.STRING).get("bob").values()).containsExactly("pears", "");
-        assertThat(state(1).set("admins", Codec.BYTES).contains(new byte[] {-1})).isTrue();
+        assertThat(state(1).multiValueMap("carts", Codec.STRING).get("bob").values())
+                .containsExactly("pears", "");
+        assertThat(state(1).set("admins", Codec.BYTES).contains(new byte[] {-1}))
+                .isTrue();
         assertThat(importText(1, "\uFEFF# edited\r\n\r\n" + text.replace("\n", "\r\n"), Existing.OVERWRITE))
                 .isEqualTo(new Imported(0, 0, 0, 7, 0));
     }
@@ -193,14 +195,16 @@ class StateBackupTest {
     @Test
     void anImportIsRefusedWholeExactlyIfTheQuotaWouldRejectOneOfItsWrites() throws IOException {
         cluster.await(state(0).setQuota("m", 2_000));
-        String[] lines = IntStream.range(10, 40).mapToObj(i -> "lww-map m " + i + " v").toArray(String[]::new);
+        String[] lines =
+                IntStream.range(10, 40).mapToObj(i -> "lww-map m " + i + " v").toArray(String[]::new);
 
         assertThatThrownBy(() -> importText(0, file(lines), Existing.OVERWRITE))
                 .hasMessageContaining("line 17: map \"m\" would take");
         assertThat(state(0).status().usedBytes()).isZero();
 
         importText(0, file(Arrays.copyOf(lines, 15)), Existing.OVERWRITE);
-        assertThatThrownBy(() -> cluster.await(state(0).lwwMap("m", Codec.STRING).put("25", "v")))
+        assertThatThrownBy(
+                        () -> cluster.await(state(0).lwwMap("m", Codec.STRING).put("25", "v")))
                 .hasMessageContaining("no room");
     }
 

@@ -199,7 +199,8 @@ class StateLimitsTest {
     @Tag("slow")
     void aMemberThatIsTooSmallStopsNobodyFromCollectingTombstones(String name) {
         try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
-            cluster.settings(i -> Grapevine.builder(i == 0 ? "healthy" : name).heapBytes(i == 0 ? 1 << 30 : SMALL_HEAP));
+            cluster.settings(
+                    i -> Grapevine.builder(i == 0 ? "healthy" : name).heapBytes(i == 0 ? 1 << 30 : SMALL_HEAP));
             for (int i = 0; i < 200; i++)
                 map(cluster.node(0), "m").put("k" + i, new byte[LARGE]).join();
             Grapevine small = cluster.add();

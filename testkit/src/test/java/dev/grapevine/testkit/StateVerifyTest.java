@@ -27,7 +27,10 @@ class StateVerifyTest {
 
     private static void flipABit(SimulatedCluster cluster, int node) {
         var store = ((NodeMachine) cluster.host(node).machine()).state().store();
-        store.get(StateKey.shared(Namespaces.lwwMap("orders"), "42")).latest().value().bytes()[7] ^= 1;
+        store.get(StateKey.shared(Namespaces.lwwMap("orders"), "42"))
+                .latest()
+                .value()
+                .bytes()[7] ^= 1;
         assertThat(orders(cluster, node).get("42").orElseThrow()).isNotEqualTo(VALUE);
     }
 
@@ -40,9 +43,15 @@ class StateVerifyTest {
         write(cluster);
         flipABit(cluster, 2);
         cluster.eventually(
-                "the audit finds it", ofMinutes(3), () -> cluster.node(2).health().has(Kind.STATE_DIVERGED));
+                "the audit finds it",
+                ofMinutes(3),
+                () -> cluster.node(2).health().has(Kind.STATE_DIVERGED));
 
-        assertThat(cluster.node(2).health().reason(Kind.STATE_DIVERGED).orElseThrow().message())
+        assertThat(cluster.node(2)
+                        .health()
+                        .reason(Kind.STATE_DIVERGED)
+                        .orElseThrow()
+                        .message())
                 .contains("orders/42", "1 of 1 keys were repaired");
         assertThat(orders(cluster, 2).get("42")).contains(VALUE);
         assertThat(cluster.node(0).health().reasons()).isEmpty();

@@ -96,7 +96,9 @@ class TopicGapTest {
         dieWithAGap(cluster, options, "t", "t");
 
         cluster.eventually(
-                "it is reported", Duration.ofSeconds(15), () -> cluster.node(1).health().has(Kind.MESSAGES_LOST));
+                "it is reported",
+                Duration.ofSeconds(15),
+                () -> cluster.node(1).health().has(Kind.MESSAGES_LOST));
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)

@@ -40,17 +40,20 @@ class TopicMassFailureTest {
         for (int node : survivors)
             cluster.node(node)
                     .topic("t", Codec.BYTES, FIFO)
-                    .onMessage(message -> delays.add(
-                            cluster.now().minusNanos(ByteBuffer.wrap(message.value()).getLong())));
+                    .onMessage(message -> delays.add(cluster.now()
+                            .minusNanos(ByteBuffer.wrap(message.value()).getLong())));
         Topic<byte[]> topic = cluster.node(0).topic("t", Codec.BYTES, FIFO);
         for (int i = 0; i < MESSAGES; i++) {
             if (i == 10)
                 for (int node = 0; node < cluster.nodes().size(); node++)
                     if (!survivors.contains(node)) cluster.powerOff(node);
-            topic.publish(ByteBuffer.allocate(messageBytes).putLong(cluster.now().toNanos()).array());
+            topic.publish(ByteBuffer.allocate(messageBytes)
+                    .putLong(cluster.now().toNanos())
+                    .array());
             cluster.runFor(Duration.ofMillis(100));
         }
-        cluster.eventually("all have arrived", Duration.ofSeconds(30), () -> delays.size() == survivors.size() * MESSAGES);
+        cluster.eventually(
+                "all have arrived", Duration.ofSeconds(30), () -> delays.size() == survivors.size() * MESSAGES);
         return delays.stream().max(Duration::compareTo).orElseThrow();
     }
 

@@ -111,7 +111,10 @@ class ZonesTest {
                     "zone " + zone + " has the value",
                     ofMillis(8 * 200),
                     () -> cluster.up().stream()
-                            .filter(node -> node.member(node.name()).orElseThrow().zone().equals("z" + zone))
+                            .filter(node -> node.member(node.name())
+                                    .orElseThrow()
+                                    .zone()
+                                    .equals("z" + zone))
                             .anyMatch(node -> map(node).keys().size() == 2));
         awaitKeys(2, ofMillis(10 * 200)); // anti-entropy goes on for log2(N) + 4 rounds
     }

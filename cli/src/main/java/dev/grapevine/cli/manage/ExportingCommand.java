@@ -63,7 +63,8 @@ abstract class ExportingCommand extends ManagementCommand {
             if (writes) Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
             Page page = new Page(
                     writes
-                            ? "Exported " + Numbers.count(exported.keys, "key") + " of " + exported.node + " to " + given
+                            ? "Exported " + Numbers.count(exported.keys, "key") + " of " + exported.node + " to "
+                                    + given
                             : given + " was not replaced");
             return output.show(exported, addStaleness(page, exported.current), exported.current);
         } finally {

@@ -56,10 +56,13 @@ final class SetAsideCommand extends ManagementCommand {
 
     @Command(
             name = "import",
-            description = "Write the keys that the cluster lacks, also those that it has deleted, and discard the rest.",
+            description =
+                    "Write the keys that the cluster lacks, also those that it has deleted, and discard the rest.",
             footer = "  grapevine state set-aside import orders --dry-run")
     static final class Import extends WriteCommand {
-        @Parameters(paramLabel = "COLLECTION", description = "Maps, sets and counters; by default all but Grapevine's own.")
+        @Parameters(
+                paramLabel = "COLLECTION",
+                description = "Maps, sets and counters; by default all but Grapevine's own.")
         private List<String> collections = new ArrayList<>();
 
         @Option(names = "--overwrite", description = "Also replace the values that the cluster has.")

@@ -32,13 +32,17 @@ final class StatePutCommand extends UploadingCommand {
             description = "The key and the value for a map; the element for a set; the number for a counter.")
     private List<String> texts = new ArrayList<>();
 
-    @Option(names = "--file", paramLabel = "FILE", description = "Read the value from this file, or - for the standard input.")
+    @Option(
+            names = "--file",
+            paramLabel = "FILE",
+            description = "Read the value from this file, or - for the standard input.")
     private @Nullable Path file;
 
     @Option(
             names = "--type",
             paramLabel = "TYPE",
-            description = "lww-map, multi-value-map, set or counter. By default that of the collection, and lww-map for a new one.")
+            description =
+                    "lww-map, multi-value-map, set or counter. By default that of the collection, and lww-map for a new one.")
     private String type = "";
 
     @Option(names = "--ttl", paramLabel = "DURATION", description = "Let the value expire after this time.")
@@ -55,6 +59,11 @@ final class StatePutCommand extends UploadingCommand {
         if (keys < 0 || keys > 1) throw output.usageError("give either a value or --file");
         if (timeToLive != null && timeToLive.toMillis() < 1) throw output.usageError("--ttl must be at least 1ms");
         return new ManagementRequest.Put(
-                collection, type, texts.subList(0, keys), upload(), timeToLive == null ? 0 : timeToLive.toMillis(), mode);
+                collection,
+                type,
+                texts.subList(0, keys),
+                upload(),
+                timeToLive == null ? 0 : timeToLive.toMillis(),
+                mode);
     }
 }

@@ -15,7 +15,11 @@ import picocli.CommandLine.Option;
 @Command(
         name = "verify",
         description = "Have all members compare their replicas now. One that differs from the majority repairs itself.",
-        exitCodeList = {"0:all replicas agree", "1:a difference was found, or a member was not verified", "2:usage error"},
+        exitCodeList = {
+            "0:all replicas agree",
+            "1:a difference was found, or a member was not verified",
+            "2:usage error"
+        },
         footer = {"  grapevine state verify --addr 10.0.0.5:7946"})
 final class StateVerifyCommand extends ManagementCommand {
     @Option(
@@ -26,7 +30,8 @@ final class StateVerifyCommand extends ManagementCommand {
 
     @Override
     public Integer call() throws IOException {
-        var request = new ManagementRequest.VerifyState(ThreadLocalRandom.current().nextLong(), timeout.toMillis());
+        var request =
+                new ManagementRequest.VerifyState(ThreadLocalRandom.current().nextLong(), timeout.toMillis());
         VerifyReport report = ask(request);
         while (!report.finished()) report = ask(request);
         int members = report.verified().size() + report.unverified().size();

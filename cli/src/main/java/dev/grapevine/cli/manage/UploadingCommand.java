@@ -30,7 +30,8 @@ abstract class UploadingCommand extends WriteCommand {
             byte[] chunk;
             do {
                 chunk = in.readNBytes(ManagementRequest.Upload.MAX_BYTES);
-                offset = ask(new ManagementRequest.Upload(id, offset, Base64.getEncoder().encodeToString(chunk)))
+                offset = ask(new ManagementRequest.Upload(
+                                id, offset, Base64.getEncoder().encodeToString(chunk)))
                         .bytes();
             } while (chunk.length == ManagementRequest.Upload.MAX_BYTES);
         }

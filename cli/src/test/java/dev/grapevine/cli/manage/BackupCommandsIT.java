@@ -84,14 +84,18 @@ class BackupCommandsIT {
     void whatWasSetAsideIsListedExportedImportedAndDiscarded() throws IOException {
         try (Grapevine earlier = Grapevine.builder("earlier").start();
                 NodeStore store = new NodeStore(directory.resolve("data"), Duration.ZERO)) {
-            earlier.state().lwwMap("orders", Codec.STRING).putAll(Map.of("1", "aside", "2", "aside")).join();
+            earlier.state()
+                    .lwwMap("orders", Codec.STRING)
+                    .putAll(Map.of("1", "aside", "2", "aside"))
+                    .join();
             earlier.state().counter("visits").add(1).join();
             Replica replica = ((LocalReplicatedState) earlier.state()).replica();
             new SetAsideState("a", store, 1 << 20, false, () -> 0)
                     .onEvent(new StateEvent.SetAside(
                             replica.driver().read(replica.machine().store()::entries), "it was away", 0));
         }
-        try (Grapevine node = writable().dataDirectory(directory.resolve("data")).start()) {
+        try (Grapevine node =
+                writable().dataDirectory(directory.resolve("data")).start()) {
             LwwMap<String> orders = node.state().lwwMap("orders", Codec.STRING);
             orders.put("1", "newer").join();
             Path file = directory.resolve("aside.txt");

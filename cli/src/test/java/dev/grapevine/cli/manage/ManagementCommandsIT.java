@@ -74,7 +74,8 @@ class ManagementCommandsIT {
     void aVerificationFailsWithoutAMember() {
         application.kill();
 
-        assertThat(cli(1, "state verify --timeout 200ms --json")).containsPattern("\"unverified\" : \\[\\s*\"application\"");
+        assertThat(cli(1, "state verify --timeout 200ms --json"))
+                .containsPattern("\"unverified\" : \\[\\s*\"application\"");
     }
 
     @Test

@@ -31,7 +31,8 @@ public final class JdbcBackingStore implements BackingStore {
     public static final String DEFAULT_TABLE = "grapevine_state";
 
     // Keys are compared by hash, since many collations ignore case and trailing spaces. The content is a byte that is 1
-    // for a delete, the key's length in a byte, the key and the value: not every database can store any text, or no bytes.
+    // for a delete, the key's length in a byte, the key and the value: not every database can store any text, or no
+    // bytes.
     private static final List<String> COLUMNS = List.of(
             "map_name VARCHAR(63) NOT NULL",
             "key_hash VARCHAR(32) NOT NULL",
@@ -77,7 +78,8 @@ public final class JdbcBackingStore implements BackingStore {
         Object[] updated = Arrays.copyOf(inserted, inserted.length + 1);
         updated[inserted.length] = row.timestamp();
         rows.call((session, table) -> {
-            String update = "UPDATE " + table + " SET written = ?, expires = ?, content = ?" + KEY + " AND written <= ?";
+            String update =
+                    "UPDATE " + table + " SET written = ?, expires = ?, content = ?" + KEY + " AND written <= ?";
             String insert =
                     "INSERT INTO " + table + " (written, expires, content, map_name, key_hash) VALUES (?, ?, ?, ?, ?)";
             if (session.update(update, updated) == 1) return true;
@@ -88,7 +90,8 @@ public final class JdbcBackingStore implements BackingStore {
                 if (!SqlFailures.hasState(e, SqlFailures.CONSTRAINT_VIOLATED)) throw e;
                 if (session.update(update, updated) == 1) return true;
                 String later = "SELECT written FROM " + table + KEY + " AND written >= ?";
-                if (session.query(later, found -> true, name, hash, row.timestamp()).isEmpty()) throw e;
+                if (session.query(later, found -> true, name, hash, row.timestamp())
+                        .isEmpty()) throw e;
                 return false;
             }
         });

@@ -13,7 +13,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param jdbc keeps the maps in a table of the application's database
  */
 @ConfigurationProperties(BackingStoreProperties.PREFIX)
-record BackingStoreProperties(@DefaultValue List<String> maps, @Nullable Jdbc jdbc) {
+record BackingStoreProperties(
+        @DefaultValue List<String> maps, @Nullable Jdbc jdbc) {
     static final String PREFIX = "grapevine.backing-store";
 
     /**

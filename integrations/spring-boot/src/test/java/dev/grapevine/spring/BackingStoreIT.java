@@ -30,15 +30,18 @@ class BackingStoreIT {
     void aFlagSurvivesTheLastReplica() {
         ApplicationContextRunner stored = application.withPropertyValues("grapevine.backing-store.maps=flags");
 
-        stored.run(context -> flags(context.getBean(Grapevine.class)).put("mode", "blue").join());
+        stored.run(context ->
+                flags(context.getBean(Grapevine.class)).put("mode", "blue").join());
 
-        stored.run(context -> assertThat(flags(context.getBean(Grapevine.class)).get("mode")).hasValue("blue"));
+        stored.run(context ->
+                assertThat(flags(context.getBean(Grapevine.class)).get("mode")).hasValue("blue"));
     }
 
     @Test
     void aTableWithoutMapsIsRejected() {
         application
                 .withPropertyValues("grapevine.backing-store.jdbc.table=flags")
-                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("grapevine.backing-store.maps"));
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("grapevine.backing-store.maps"));
     }
 }

@@ -90,7 +90,8 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
             replica.driver().read(() -> true); // the changes are published after the completion
             for (int i = 0; i < batch.size(); i++) {
                 if (all.outcomes().get(i) instanceof WriteOutcome.Rejected(RejectionReason reason, String message))
-                    throw new RejectedException(reason, "cannot load " + map + "/" + batch.get(i).key() + ": " + message);
+                    throw new RejectedException(
+                            reason, "cannot load " + map + "/" + batch.get(i).key() + ": " + message);
                 if (all.outcomes().get(i) instanceof LocalWrite write && write.version() > 0)
                     unsaved.onSaved(write.key(), batch.get(i).timestamp());
             }

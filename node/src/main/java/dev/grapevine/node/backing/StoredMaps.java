@@ -110,7 +110,8 @@ public final class StoredMaps implements NodeHealth.Check {
     public void onChanged(StateEvent.Changed change) {
         if (!namespaces.contains(change.key().namespace()) || change.after().isTombstone()) return;
         Sibling latest = change.after().latest();
-        boolean isNew = change.before().isTombstone() || change.before().latest().timestamp() < latest.timestamp();
+        boolean isNew =
+                change.before().isTombstone() || change.before().latest().timestamp() < latest.timestamp();
         if (!isNew || !latest.origin().equals(replica.machine().sharedOrigin())) return;
         boolean fits = unsaved.size() < MAX_UNSAVED_ROWS;
         if (fits) unsaved.add(change.key(), UnsavedRows.rowOf(change.key(), latest));
@@ -159,7 +160,8 @@ public final class StoredMaps implements NodeHealth.Check {
         return saveAll()
                 .handle((done, error) -> error == null
                         ? List.of()
-                        : List.of("the latest writes of " + String.join(", ", maps) + " in " + store + ": " + problem()));
+                        : List.of(
+                                "the latest writes of " + String.join(", ", maps) + " in " + store + ": " + problem()));
     }
 
     private CompletableFuture<Void> afterNextPass(boolean reconciles, long timeoutNanos) {

@@ -169,8 +169,8 @@ final class ExportParser {
             throw new IllegalArgumentException(
                     "unexpected " + shown(word) + " after the value: put text with spaces in quotes");
         try {
-            long millis = Instant.parse(word.substring(ExportFormat.EXPIRES.length()))
-                    .toEpochMilli();
+            long millis =
+                    Instant.parse(word.substring(ExportFormat.EXPIRES.length())).toEpochMilli();
             if (millis > nowMillis + StateCommand.Write.MAX_TIME_TO_LIVE_MILLIS)
                 throw new IllegalArgumentException("the deadline is more than 1000 years ahead");
             return Math.max(1, millis);

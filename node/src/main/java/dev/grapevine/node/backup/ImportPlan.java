@@ -131,8 +131,7 @@ public final class ImportPlan {
         String name = Namespaces.collectionOf(item.key());
         List<StateCommand.Update> updates = new ArrayList<>();
         boolean keepsWindows = sum(item, true) == sum(current, true);
-        boolean deletes =
-                !keepsWindows && current.contents().stream().anyMatch(window -> window.deadlineMillis() != 0);
+        boolean deletes = !keepsWindows && current.contents().stream().anyMatch(window -> window.deadlineMillis() != 0);
         if (deletes) updates.add(new StateCommand.DeleteCounter(name));
         addIncrements(name, sum(item, false) - (deletes ? 0 : sum(current, false)), 0, updates);
         if (keepsWindows) return updates;
@@ -144,7 +143,8 @@ public final class ImportPlan {
         return updates;
     }
 
-    private static void addIncrements(String name, long total, long timeToLiveMillis, List<StateCommand.Update> updates) {
+    private static void addIncrements(
+            String name, long total, long timeToLiveMillis, List<StateCommand.Update> updates) {
         for (long rest = total; rest != 0; ) {
             long delta = Math.clamp(rest, -CounterState.MAX_DELTA, CounterState.MAX_DELTA);
             updates.add(new StateCommand.Increment(name, delta, timeToLiveMillis));

@@ -40,7 +40,8 @@ final class Importer {
         Driver driver = replica.driver();
         if (!begin(plan))
             return driver.failed(new RejectedException(
-                    RejectionReason.CONFLICT, "another import has run on " + replica.owner() + " meanwhile: try again"));
+                    RejectionReason.CONFLICT,
+                    "another import has run on " + replica.owner() + " meanwhile: try again"));
         CompletableFuture<Boolean> written = driver.promise();
         writeNext(plan.items.iterator(), written);
         var wait = new StateCommand.AwaitReplication(
@@ -98,6 +99,8 @@ final class Importer {
         for (int i = 0; i < outcomes.size(); i++)
             if (outcomes.get(i) instanceof WriteOutcome.Rejected(RejectionReason reason, String message))
                 throw new RejectedException(
-                        reason, "the import is incomplete, and can be repeated: " + sources.get(i).where() + message);
+                        reason,
+                        "the import is incomplete, and can be repeated: "
+                                + sources.get(i).where() + message);
     }
 }

@@ -16,8 +16,10 @@ import java.util.List;
  * @param record all of the above, and the keys
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-record SetAsidePart(long id, StateKey collection, String reason, long atMillis, long keys, long lostKeys, byte[] record) {
-    static SetAsidePart of(long id, StateKey collection, String reason, long atMillis, List<Item> items, long lostKeys) {
+record SetAsidePart(
+        long id, StateKey collection, String reason, long atMillis, long keys, long lostKeys, byte[] record) {
+    static SetAsidePart of(
+            long id, StateKey collection, String reason, long atMillis, List<Item> items, long lostKeys) {
         byte[] namespace = collection.namespace().getBytes(UTF_8);
         byte[] why = reason.getBytes(UTF_8);
         int size = 2 * Integer.BYTES + namespace.length + why.length + 3 * Long.BYTES;

@@ -47,6 +47,8 @@ record SetAsideSource(String owner, List<SetAsidePart> parts) implements ExportS
     /** Returns the parts of the collections with these names; all without names. */
     List<SetAsidePart> partsOf(List<String> names) {
         Set<StateKey> selected = names.isEmpty() ? collections() : select(names);
-        return parts.stream().filter(part -> selected.contains(part.collection())).toList();
+        return parts.stream()
+                .filter(part -> selected.contains(part.collection()))
+                .toList();
     }
 }

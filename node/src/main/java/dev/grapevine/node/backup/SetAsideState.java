@@ -111,7 +111,9 @@ public final class SetAsideState implements NodeHealth.Check {
         }
         remove(earlier, changes);
         long sum = earlier.lostKeys() + count.lostKeys();
-        add(SetAsidePart.of(count.id(), count.collection(), count.reason(), earlier.atMillis(), List.of(), sum), changes);
+        add(
+                SetAsidePart.of(count.id(), count.collection(), count.reason(), earlier.atMillis(), List.of(), sum),
+                changes);
     }
 
     private void hold(SetAsidePart part) {
@@ -167,6 +169,11 @@ public final class SetAsideState implements NodeHealth.Check {
 
     List<StateBackup.SetAside> summary() {
         return summary;
+    }
+
+    /** Names each collection of which values are set aside, for people. */
+    public Stream<String> describe() {
+        return summary.stream().map(row -> row.keys() + " keys of " + row.collection() + " that are set aside");
     }
 
     synchronized SetAsideSource snapshot() {

@@ -37,7 +37,7 @@ public final class GracefulLeave {
 
     /**
      * @param handOff hands off ring keys, and then passes buffered writes to the machine; idempotent
-     * @param save passes the drained writes to the backing store, and returns what that has not confirmed
+     * @param save passes the drained writes to the backing store, and returns what that has not confirmed, and what is set aside
      */
     public GracefulLeave(
             String name,
@@ -75,7 +75,9 @@ public final class GracefulLeave {
     public void await() {
         try {
             handOff.get().get();
-            drain().get(drainTimeoutNanos + StoredMaps.STOP_TIMEOUT.toNanos() + ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+            drain().get(
+                            drainTimeoutNanos + StoredMaps.STOP_TIMEOUT.toNanos() + ANNOUNCE_TIMEOUT_NANOS,
+                            TimeUnit.NANOSECONDS);
             start().get(ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -89,7 +91,7 @@ public final class GracefulLeave {
         List<String> unconfirmed = new ArrayList<>(drain.unconfirmed());
         unconfirmed.addAll(unsaved);
         LeaveResult result = new LeaveResult(unconfirmed, drain.missing());
-        for (String writes : unsaved) LOG.warn("{} leaves, and could not save {}", name, writes);
+        for (String writes : unsaved) LOG.warn("{} leaves, and could not pass on {}", name, writes);
         int collections = drain.isLast() ? collectionsOnlyInMemory.getAsInt() : 0;
         if (collections > 0)
             LOG.warn(

@@ -94,7 +94,8 @@ public final class LocalManagement {
         verifications = new VerifyRuns(replicated);
         repairs = new StateRepairs(memberList, health, replicated, replica, state, peers);
         // Escapes can double the size of a value.
-        Uploads uploads = new Uploads(replica.driver(), 2 * replica.machine().settings().maxBytes());
+        Uploads uploads =
+                new Uploads(replica.driver(), 2 * replica.machine().settings().maxBytes());
         imports = new StateImports(memberList, health, backup, state, uploads);
         topics = new TopicReports(memberList, replica.listeners(), published, peers);
         groups = new CoordinationReports(memberList, extensions, peers);

@@ -37,7 +37,8 @@ record StateImports(
         ExportPage page = request.ofSetAside()
                 ? backup.exportSetAsidePage(request.collections(), request.from())
                 : backup.exportPage(request.collections(), request.from());
-        boolean isCurrent = request.ofSetAside() || health.hasSynced() && health.health().isCurrent();
+        boolean isCurrent =
+                request.ofSetAside() || health.hasSynced() && health.health().isCurrent();
         return new ExportReport(memberList.self(), isCurrent, page.text(), page.keys(), page.next());
     }
 
@@ -124,8 +125,9 @@ record StateImports(
 
     private WritePlan plan(Supplier<ImportPlan> planner, String verb, String afterwards) {
         List<String> risks = new ArrayList<>();
-        boolean hasCaughtUp =
-                backup.catchUp(CATCH_UP_TIMEOUT).handle((done, error) -> error == null).join();
+        boolean hasCaughtUp = backup.catchUp(CATCH_UP_TIMEOUT)
+                .handle((done, error) -> error == null)
+                .join();
         if (!hasCaughtUp || !health.health().isCurrent())
             risks.add("the replica of " + memberList.self() + " is not current, so others may have newer values");
         ImportPlan plan;

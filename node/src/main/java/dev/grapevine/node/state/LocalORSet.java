@@ -125,7 +125,10 @@ final class LocalORSet<E> implements ORSet<E> {
 
     /** Returns whether encoding the element and making a key of the bytes would only yield the element again. */
     private boolean isOwnKey(E element) {
-        return codec.isString() && element instanceof String text && SetElements.isPlain(text) && Wire.isValidUnicode(text);
+        return codec.isString()
+                && element instanceof String text
+                && SetElements.isPlain(text)
+                && Wire.isValidUnicode(text);
     }
 
     private String keyOfElement(E element) {

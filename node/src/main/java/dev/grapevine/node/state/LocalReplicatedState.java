@@ -34,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  * @param flushStoredMaps takes a timeout in nanoseconds; null without a backing store
  */
 public record LocalReplicatedState(
-        Replica replica, @Nullable NodeStore store, @Nullable LongFunction<CompletableFuture<Void>> flushStoredMaps,
-        StateBackup backup, DecodingFailures failures)
+        Replica replica,
+        @Nullable NodeStore store,
+        @Nullable LongFunction<CompletableFuture<Void>> flushStoredMaps,
+        StateBackup backup,
+        DecodingFailures failures)
         implements ReplicatedState {
     @Override
     public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {

@@ -69,7 +69,8 @@ record LocalReplicationStatus(Replica replica) implements ReplicationStatus {
 
     @Override
     public Duration maxSeparation() {
-        return Duration.ofMillis(replica.machine().maxSeparationMillis(replica.driver().epochMillis()));
+        return Duration.ofMillis(
+                replica.machine().maxSeparationMillis(replica.driver().epochMillis()));
     }
 
     @Override

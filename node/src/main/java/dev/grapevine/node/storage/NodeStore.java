@@ -187,7 +187,10 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     private void persist(SetAsideChanged changed) {
         List<StorageRecord> records = new ArrayList<>();
         changed.records().forEach((id, value) -> {
-            byte[] key = ByteBuffer.allocate(1 + Long.BYTES).put(SET_ASIDE).putLong(id).array();
+            byte[] key = ByteBuffer.allocate(1 + Long.BYTES)
+                    .put(SET_ASIDE)
+                    .putLong(id)
+                    .array();
             metadata.compute(new StoreKey(key), (same, old) -> value);
             records.add(new StorageRecord(key, value));
         });

@@ -36,14 +36,17 @@ class SetAsideStateIT {
         try (Grapevine node = Grapevine.builder("earlier").start()) {
             writer.accept(node.state());
             Replica replica = ((LocalReplicatedState) node.state()).replica();
-            return new StateEvent.SetAside(replica.driver().read(replica.machine().store()::entries), "it was away", 0);
+            return new StateEvent.SetAside(
+                    replica.driver().read(replica.machine().store()::entries), "it was away", 0);
         }
     }
 
     private static StateEvent.SetAside orders(String... keysAndValues) {
         return dropped(state -> {
             for (int i = 0; i < keysAndValues.length; i += 2)
-                state.lwwMap("orders", Codec.STRING).put(keysAndValues[i], keysAndValues[i + 1]).join();
+                state.lwwMap("orders", Codec.STRING)
+                        .put(keysAndValues[i], keysAndValues[i + 1])
+                        .join();
         });
     }
 

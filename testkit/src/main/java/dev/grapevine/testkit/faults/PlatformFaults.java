@@ -11,7 +11,6 @@ import java.util.List;
 /** What happens to a service on Kubernetes: autoscaling, drained and lost machines, zone outages and full stops. */
 final class PlatformFaults {
     /** Longer than a member that has left stays listed. */
-
     private PlatformFaults() {}
 
     /** Adds some members at once. Volumes may be old. The first may be cut off from its start, or during its sync. */

@@ -151,14 +151,16 @@ final class CounterInvariants {
     private static void expiryLeavesNothing(History history, Checks checks) {
         if (history.had(0, history.now(), Cause.CLOCK)) return;
         // The values of these workloads may be expiring just now.
-        boolean allHaveExpired = Collections.disjoint(history.setup().workloads(), Set.of("expiry", "sessions", "jobs"));
+        boolean allHaveExpired =
+                Collections.disjoint(history.setup().workloads(), Set.of("expiry", "sessions", "jobs"));
         for (Event<Residue> end : Values.finalReads(history, Residue.class)) {
             boolean canPurge = history.isHealthy(end.at(), end.at())
                     && history.running().size() > 1
                     && !history.had(0, end.at(), Cause.PAUSE)
                     && !HealthInvariants.isReported(
                             history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), end.at());
-            long bytes = end.fact().bytes() + (allHaveExpired && canPurge ? end.fact().expiredBytes() : 0);
+            long bytes = end.fact().bytes()
+                    + (allHaveExpired && canPurge ? end.fact().expiredBytes() : 0);
             checks.require(bytes == 0, end.at(), "Residue", () -> bytes + " bytes are left on " + end.instance());
         }
     }

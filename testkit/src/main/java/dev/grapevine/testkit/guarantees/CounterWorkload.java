@@ -110,7 +110,9 @@ final class CounterWorkload implements Workload {
             instance.record(new Counted(name, value));
         }
         instance.record(new Contents(COUNTERS, values));
-        instance.record(new Residue(instance.node().state().status().usedBytes(EXPIRING), Objects.requireNonNull(instance.node().metrics().get("state_expired_bytes"))));
+        instance.record(new Residue(
+                instance.node().state().status().usedBytes(EXPIRING),
+                Objects.requireNonNull(instance.node().metrics().get("state_expired_bytes"))));
     }
 
     /** These counters get many writers, so that their runs are folded. */

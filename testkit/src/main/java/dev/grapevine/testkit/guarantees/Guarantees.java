@@ -26,7 +26,7 @@ public final class Guarantees {
                     HandoffInvariants.ALL,
                     LifecycleInvariants.ALL,
                     LedgerInvariants.ALL,
-                        SeparationInvariants.ALL,
+                    SeparationInvariants.ALL,
                     CrdtInvariants.ALL,
                     CounterInvariants.ALL,
                     ExpiryInvariants.ALL,

@@ -179,7 +179,8 @@ final class HealthInvariants {
         // A lone member cannot tell that its fixed seeds, or the members that have crashed, are gone for good.
         if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind()))
             return peers.isEmpty() && !history.setup().hasSeedProvider();
-        // It lasts until an operator acts. Whether the state had to be set aside is for short-separations-merge to judge.
+        // It lasts until an operator acts. Whether the state had to be set aside is for short-separations-merge to
+        // judge.
         if (reason.kind() == Kind.STATE_SET_ASIDE) return true;
         // A wrong clock makes jobs late, and lets values live longer.
         if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL)

@@ -95,7 +95,9 @@ final class LedgerInvariants {
                         end,
                         () -> Excuse.EARLIER_NEWCOMER.applies(
                                         checks, keys.containsAll(vouchedFor(history, common, history.now())))
-                                || Excuse.COLD_START.applies(checks, ColdStarts.happenedAfter(history, common.at())));
+                                || Excuse.COLD_START.applies(checks, ColdStarts.happenedAfter(history, common.at()))
+                                || history.had(common.at(), history.now(), Cause.PARTITION, Cause.PAUSE, Cause.CLOCK)
+                                        && ColdStarts.excusesSetAside(history, checks));
             }
     }
 

@@ -190,7 +190,7 @@ final class LifecycleInvariants {
                     .ifPresent(timeout -> checks.require(
                             timeout.missing().isEmpty()
                                     ? Excuse.SILENT_SEEDS.applies(
-                                            checks, timeout.message().contains("seed"))
+                                                    checks, timeout.message().contains("seed"))
                                             || ColdStarts.excusesSetAside(history, checks)
                                     : timeout.message()
                                             .contains(timeout.missing().getFirst()),

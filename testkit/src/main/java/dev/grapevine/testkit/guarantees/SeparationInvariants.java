@@ -38,17 +38,32 @@ final class SeparationInvariants {
                 first == null
                         || at - since >= ColdStarts.CLOCK_RATE * window
                         || since < History.SETTLING // the members had parted before they had one id
-                        || ColdStarts.affected(history, since, at),
+                        || ColdStarts.affected(history, since, at)
+                        || wasFoundedAnew(history, since, at),
                 at,
                 "Alarms",
                 () -> "a member sets its state aside after " + Math.round(at - since) + " s apart at most");
+    }
+
+    /** Returns whether a process started without data while none ran that was ready. It need not get ready to write. */
+    private static boolean wasFoundedAnew(History history, double from, double to) {
+        List<Instance> all = history.instances();
+        return all.stream()
+                .filter(started -> started.startedAt() > from && started.startedAt() <= to)
+                .anyMatch(started -> all.subList(0, started.id()).stream()
+                        .noneMatch(earlier -> earlier.readyAt() < started.startedAt()
+                                        && earlier.stoppedAt() > started.startedAt()
+                                || started.pod().disk() != Pod.NO_DISK
+                                        && earlier.pod().disk() == started.pod().disk()));
     }
 
     /** A disk has been apart since the cluster was last healthy with it. */
     private static double apartSince(History history, double at) {
         double since = history.lastHealthy(at);
         for (Instance started : history.instances().reversed()) {
-            if (started.startedAt() < since || started.startedAt() > at || started.pod().disk() == Pod.NO_DISK) continue;
+            if (started.startedAt() < since
+                    || started.startedAt() > at
+                    || started.pod().disk() == Pod.NO_DISK) continue;
             for (Instance earlier : history.instances().subList(0, started.id()).reversed())
                 if (earlier.pod().disk() == started.pod().disk()) {
                     since = Math.min(since, history.lastHealthy(earlier.stoppedAt()));
