@@ -17,6 +17,7 @@ import dev.grapevine.state.reconcile.Reconciler.Effect;
 import dev.grapevine.state.reconcile.Reconciler.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -64,6 +65,8 @@ final class FullReconciliation {
         final Set<StateKey> localOnly = new LinkedHashSet<>();
         final TreeSet<StateKey> changed =
                 new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
+        final Set<Origin> dropped =
+                new HashSet<>(); // node state whose owner was reaped, and may return; never iterated
         int exchange = -1; // until the differences are known
         OptionalLong peerDigest = OptionalLong.empty(); // of the peer's ids that the requests rely on
         VersionVector adopted = VersionVector.EMPTY; // the peer's versions in the last round
@@ -148,6 +151,12 @@ final class FullReconciliation {
             if (after.isAbsent() && initiatorSession.exchange >= 0) initiatorSession.changed.remove(key);
             else initiatorSession.changed.add(key);
         }
+        // Node state that is dropped with its process was not deleted. The peer may not have heard of that end yet.
+        Origin owner = !key.isShared() && after.isAbsent() && !before.isAbsent()
+                ? before.context().origin(0)
+                : null;
+        boolean isDropped = owner != null && store.logs.get(owner) == null;
+        if (isDropped && initiatorSession != null) initiatorSession.dropped.add(owner);
         for (ResponderSession session : responderSessions.values()) {
             UnsentEntries unsent = session.unsent;
             // Pruning tells the peer nothing. But it changes an id, which the first request may name.
@@ -157,16 +166,9 @@ final class FullReconciliation {
             if (isNews) session.changed.add(key, before.isAbsent() && (unsent == null || !unsent.lists(key)));
             if (after.isAbsent()) session.changed.onRemoved(key);
             if (unsent != null) unsent.onReplaced(key, before);
-            // Node state that is dropped with its process was not deleted. The peer may not have heard of that end yet.
-            if (session.completed != null && after.isAbsent() && !before.isAbsent() && !key.isShared())
-                session.completed =
-                        withoutDropped(session.completed, before.context().origin(0));
+            if (isDropped && session.completed != null)
+                session.completed = session.completed.filter(origin -> !origin.equals(owner));
         }
-    }
-
-    private VersionVector withoutDropped(VersionVector completed, Origin origin) {
-        boolean isDropped = completed.get(origin) > 0 && store.logs.get(origin) == null;
-        return isDropped ? completed.filter(other -> !other.equals(origin)) : completed;
     }
 
     // ---- initiator ----
@@ -326,6 +328,7 @@ final class FullReconciliation {
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
         store.finishReconciliation(
                 peerCompleted.filter(origin -> context.members.accepts(origin)
+                        && !session.dropped.contains(origin)
                         && store.isCompleted(origin, session.adopted.get(origin))
                         && !origin.equals(context.nodeStateOrigin)
                         && !origin.equals(context.sharedOrigin)),

@@ -29,6 +29,7 @@ final class HistoryGuard {
     private final Outbox outbox;
     private final FullReconciliation reconciliation;
     private final ReplicationWaits waits;
+    private final SizeLimit limit;
     private final Consumer<Address> exchange;
     private final Runnable newGeneration;
     // A replica that takes a peer's state holds nothing that was deleted before that peer's checkpoints.
@@ -46,19 +47,21 @@ final class HistoryGuard {
             Outbox outbox,
             FullReconciliation reconciliation,
             ReplicationWaits waits,
+            SizeLimit limit,
             Consumer<Address> exchange,
             Runnable newGeneration) {
         this.context = context;
         this.outbox = outbox;
         this.reconciliation = reconciliation;
         this.waits = waits;
+        this.limit = limit;
         this.exchange = exchange;
         this.newGeneration = newGeneration;
         checkpoints = context.store.checkpoints;
     }
 
     /**
-     * Returns when this side was started from its disks, if it has since neither caught up with a member that kept running nor made
+     * Returns when this side was started from its disks, or was last behind as a newcomer or for lack of memory, if it has since neither caught up with a member that kept running nor made
      * a checkpoint; otherwise 0.
      */
     long resumedMillis() {
@@ -228,6 +231,8 @@ final class HistoryGuard {
         if (resumedMillis != 0
                 && checkpoints.passed().get(checkpoints.newest()) instanceof Checkpoint newest
                 && newest.wallMillis() > resumedMillis) resumedMillis = 0;
+        boolean isBehind = limit.hasOverflowed() || !inherited.isEmpty() && checkpoints.newest() < inherited.last();
+        if (isBehind) resumedMillis = Math.max(1, context.clock.wallMillis());
         updateStamp();
         if (checkpoints.awaited().isEmpty()) requests = 0;
         else if (!context.timers.isSet(ReplicaContext.Timer.REQUEST_RETIRED))

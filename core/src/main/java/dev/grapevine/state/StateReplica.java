@@ -143,7 +143,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         restartGrace = new RestartGrace(context);
         majorityClock = new MajorityClock(context, outbox);
         expiry = new Expiry(context, majorityClock);
-        history = new HistoryGuard(context, outbox, reconciliation, waits, scuttlebutt::begin, newGeneration);
+        history = new HistoryGuard(context, outbox, reconciliation, waits, limit, scuttlebutt::begin, newGeneration);
         checkpointer = new Checkpointer(context, history, lwwDeletes, majorityClock, limit);
         audits = new Audits(context, outbox, rounds, limit, this::complete);
         store.listener = this::onReplaced;

@@ -17,6 +17,7 @@ import dev.grapevine.state.StateMessage.Pull;
 import dev.grapevine.state.StateMessage.Request;
 import dev.grapevine.state.StateMessage.Summary;
 import dev.grapevine.state.reconcile.ReconcileMessage;
+import dev.grapevine.swim.Members;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -187,6 +188,25 @@ class ExchangeRulesTest {
         node.runFor(INTERVAL);
         node.missTombstones();
         assertThat(node.sent(Comparison.class)).isEmpty();
+    }
+
+    @Test
+    void aMemberThatIsReapedAndReturnsDuringAReconciliationIsFetchedAgain() {
+        int exchange = reconcileUntilFetch();
+        Origin owner = new Origin("n2", 1000, false);
+        StateKey key = StateKey.nodeState("n2", "k");
+        StateStore peer = Stores.empty();
+        peer.put(owner, key, null, Value.of(new byte[1]), 0);
+        node.receive(1, new StateMessage.Entries(exchange, List.of(new KeyedEntry(key, peer.entryOf(key))), false));
+        node.setPeers(Members.member(1));
+        node.setPeers(Members.member(1), Members.member(2));
+
+        VersionVector completed = peer.entryOf(key).context();
+        node.receive(
+                1, new StateMessage.Finished(exchange, 1, new long[0], completed, VersionVector.EMPTY, new long[0]));
+
+        assertThat(node.replica.store().entryOf(key).isAbsent()).isTrue();
+        assertThat(node.replica.store().isCompleted(owner, 1)).isFalse();
     }
 
     @Test

@@ -210,6 +210,43 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
+    void membersWhoseHeapIsTooSmallNeverOutvoteTheOneWithAllTheData() {
+        cluster.settings(i ->
+                Grapevine.builder("n" + i).heapBytes((i == 5 ? 256 : 64) << 20).maxSeparation(ofSeconds(20)));
+        cluster.seedProvider(self ->
+                cluster.up().stream().map(node -> node.address().toString()).toList());
+        cluster.awaitJoined();
+        stop(0, 1, 2, 3, 4);
+        for (int i = 0; i < 36; i++) cluster.await(map(5).put("k" + i, "x".repeat(1 << 20)));
+        cluster.start(0);
+        cluster.start(1);
+
+        cluster.runFor(ofSeconds(70));
+
+        assertThat(nodesThatSetAside()).isNotEmpty().doesNotContain(5);
+        assertThat(map(5).keys()).hasSize(36);
+    }
+
+    @Test
+    @Tag("slow")
+    void newcomersThatSyncSlowlyNeverOutvoteTheMemberWithAllTheData() {
+        start(ofSeconds(20));
+        stop(0, 1, 2, 3, 4);
+        for (int i = 0; i < 30; i++) map(5).put("k" + i, "x".repeat(100_000));
+        cluster.runFor(ofSeconds(40));
+        cluster.simulation().bandwidth(cluster.host(5), 40_000);
+        cluster.start(0);
+        cluster.start(1);
+
+        cluster.always(
+                "it keeps its state", ofSeconds(90), () -> !nodesThatSetAside().contains(5));
+
+        cluster.simulation().bandwidth(cluster.host(5), 0);
+        cluster.eventually("they catch up", ofSeconds(60), () -> map(0).keys().size() == 32);
+    }
+
+    @Test
+    @Tag("slow")
     void aLeaveReportsWhatIsSetAside() {
         start(ofMinutes(1));
         Fault partition = cluster.partition(1);

@@ -39,10 +39,19 @@ final class SeparationInvariants {
                         || at - since >= ColdStarts.CLOCK_RATE * window
                         || since < History.SETTLING // the members had parted before they had one id
                         || ColdStarts.affected(history, since, at)
-                        || wasFoundedAnew(history, since, at),
+                        || wasFoundedAnew(history, since, at)
+                        || hasOverflowed(history, first),
                 at,
                 "Alarms",
                 () -> "a member sets its state aside after " + Math.round(at - since) + " s apart at most");
+    }
+
+    /** A member that has no memory for the state falls behind like one that is cut off. */
+    private static boolean hasOverflowed(History history, Event<?> report) {
+        return history.events(MemberWorkload.Alarms.class).stream()
+                .anyMatch(alarms -> alarms.instance() == report.instance()
+                        && alarms.at() <= report.at()
+                        && alarms.fact().kinds().contains(NodeHealth.Kind.STATE_OVERFLOW));
     }
 
     /** Returns whether a process started without data while none ran that was ready. It need not get ready to write. */
