@@ -41,16 +41,15 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The nodes run on virtual time, so the samples do not age. */
 class DataDirectoryIT {
-    private static final Duration AGE = Duration.ofHours(1); // until the origin of a dead process is retired
+    private static final Duration AGE = Duration.ofHours(2); // until a checkpoint lists the origin of a dead process
     private static final Duration YEAR = Duration.ofDays(365);
     private static final String LARGE = "x".repeat(2_000);
     private static final byte[] SECOND_KEY = "k".repeat(32).getBytes(UTF_8);
 
     static void record(Path sample) throws IOException {
         try (SimulatedCluster cluster = start(sample, Duration.ZERO)) {
+            Grapevine b = replaceInstallation(cluster);
             Grapevine a = cluster.node(0);
-            Grapevine b = cluster.add();
-            cluster.awaitJoined();
             ReplicatedState state = a.state();
             state.nodeState(Codec.STRING).put("role", "web");
             state.nodeState(Codec.STRING).put("expiring", "value", YEAR);
@@ -92,6 +91,23 @@ class DataDirectoryIT {
         }
     }
 
+    /** Lets node 0 set a value aside, because the member that is returned has started anew without it. */
+    private static Grapevine replaceInstallation(SimulatedCluster cluster) {
+        cluster.seedProvider(self ->
+                cluster.up().stream().map(node -> node.address().toString()).toList());
+        cluster.node(0).state().set("earlier", Codec.STRING).add("set aside");
+        cluster.runFor(Duration.ofSeconds(5));
+        cluster.crash(0);
+        Grapevine b = cluster.add();
+        cluster.await(b.initialSync(Duration.ofMinutes(5)));
+        b.state().set("set", Codec.STRING).add("kept");
+        cluster.runFor(Duration.ofSeconds(5));
+        cluster.start(0);
+        cluster.awaitJoined();
+        cluster.runFor(Duration.ofSeconds(5));
+        return b;
+    }
+
     private static SimulatedCluster start(Path directory, Duration after) {
         SimulatedCluster cluster = SimulatedCluster.of(1, 1);
         cluster.crash(0);
@@ -128,6 +144,7 @@ class DataDirectoryIT {
             assertThat(state.counter("counter").value()).isEqualTo(3);
             assertThat(state.multiValueMap("siblings", Codec.STRING).get("key").values())
                     .containsExactlyInAnyOrder("from a", "from b");
+            assertThat(state.backup().setAside()).extracting("collection").containsExactly("earlier");
             assertThat(a.keyring().keys()).containsExactly(RecordedPacket.KEY, SECOND_KEY);
             assertThat(((NodeMachine) cluster.host(0).machine()).settings().knownPeers())
                     .extracting("name")

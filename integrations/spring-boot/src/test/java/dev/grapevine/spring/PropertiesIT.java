@@ -45,7 +45,8 @@ class PropertiesIT {
                 .filter(method -> method.getReturnType() == Grapevine.Builder.class)
                 .map(Method::getName)
                 .map(name -> name.equals("tls") ? "tls.bundle" : name)
-                .filter(name -> !name.matches("seedProvider|arbiter")) // beans, or a group of properties for each
+                .filter(name ->
+                        !name.matches("seedProvider|arbiter|backingStore")) // beans, or a group of properties for each
                 .map(name -> "grapevine." + name.replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT))
                 .toList();
         assertThat(descriptions.keySet()).containsAll(settings);
