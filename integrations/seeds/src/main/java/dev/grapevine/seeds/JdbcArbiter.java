@@ -70,7 +70,8 @@ public final class JdbcArbiter implements Arbiter {
                 if (isCurrent(session, table, name, value.map(RecordNames::hash).orElse("none"))) return value;
                 // Over a slow link the row may change between any two statements. A replica refuses a locking read.
                 try {
-                    return select(session, sql + " FOR UPDATE", name);
+                    Optional<String> locked = select(session, sql + " FOR UPDATE", name);
+                    if (!locked.equals(value)) return locked; // otherwise it is outdated too
                 } catch (SQLException e) {
                     if (SqlFailures.isSlowOrAbsent(e)) throw e; // otherwise a replica or a dialect has refused it
                 }
