@@ -76,7 +76,7 @@ final class Checkpointer {
             newest = checkpoints.newest();
             newestNanos = context.nowNanos;
             recent.add(new Passing(newest, context.nowNanos));
-            if (dueSinceNanos != Long.MAX_VALUE) dueSinceNanos = context.nowNanos;
+            dueSinceNanos = Long.MAX_VALUE;
         }
         if (checkpoints.horizon().equals(Horizon.NONE)) return;
         long nanos = Math.min(intervalNanos(), context.settings.heartbeatNanos());
@@ -92,8 +92,8 @@ final class Checkpointer {
         boolean isDue = mustWrite(ownMillis)
                 || nextHorizon(ownMillis) != null
                 || !checkpoints.forgottenKeys().isEmpty();
-        dueSinceNanos = isDue && !limit.hasOverflowed() ? Math.min(dueSinceNanos, context.nowNanos) : Long.MAX_VALUE;
-        int rank = written == newest ? 0 : context.view.selfIndex();
+        dueSinceNanos = isDue && !guard.isCatchingUp() ? Math.min(dueSinceNanos, context.nowNanos) : Long.MAX_VALUE;
+        int rank = written == newest && hasTooManyDeletes() ? 0 : context.view.selfIndex();
         if (dueSinceNanos > context.nowNanos - rank * context.settings.collectNanos()) return;
         long nowMillis = Math.min(clock.read(), Horizon.MAX_MILLIS);
         if (nowMillis == 0 || act(nowMillis) && hasTooManyDeletes())

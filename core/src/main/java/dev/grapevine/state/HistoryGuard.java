@@ -35,6 +35,7 @@ final class HistoryGuard {
     // A replica that takes a peer's state holds nothing that was deleted before that peer's checkpoints.
     private final NavigableSet<Long> inherited = new TreeSet<>();
     private long resumedMillis;
+    private long behindMillis; // when it last lacked state as a newcomer or for an overflow; 0 once it has caught up
     private boolean hasHeardPeer;
     private boolean isFromDisk;
     private @Nullable HistoryPoll poll;
@@ -61,8 +62,8 @@ final class HistoryGuard {
     }
 
     /**
-     * Returns when this side was started from its disks, or was last behind as a newcomer or for lack of memory, if it has since neither caught up with a member that kept running nor made
-     * a checkpoint; otherwise 0.
+     * Returns when this side was started from its disks, if it has since neither caught up with a member that kept
+     * running nor made a checkpoint; otherwise 0.
      */
     long resumedMillis() {
         return resumedMillis;
@@ -85,8 +86,25 @@ final class HistoryGuard {
             return false;
         }
         hasHeardPeer = true;
-        if (resumedMillis != 0 && !stamp.isResumed() && hasPassed(stamp.newest())) resumedMillis = 0;
+        if (mayLackHistory() && !stamp.isResumed() && hasPassed(stamp.newest())) {
+            resumedMillis = 0;
+            behindMillis = 0;
+        } else if (behindMillis != 0 && !stamp.isResumed()) noteBehind();
         return true;
+    }
+
+    /** Returns whether this replica lacks state that it is getting from a peer just now, or has no memory for. */
+    boolean isCatchingUp() {
+        return behindMillis != 0
+                && Math.abs(context.clock.wallMillis() - behindMillis) < StateSettings.MIN_SEPARATION_NANOS / 1_000_000;
+    }
+
+    private void noteBehind() {
+        behindMillis = Math.max(1, context.clock.wallMillis());
+    }
+
+    private boolean mayLackHistory() {
+        return resumedMillis != 0 || behindMillis != 0;
     }
 
     private boolean hasPassed(int checkpoint) {
@@ -112,7 +130,7 @@ final class HistoryGuard {
     private Lineage lineage() {
         Set<Long> passed = new TreeSet<>(inherited);
         passed.addAll(checkpoints.passed().keySet());
-        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis);
+        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, behindMillis != 0);
     }
 
     void onHandshake(Address from, Handshake handshake) {
@@ -135,7 +153,9 @@ final class HistoryGuard {
     private void onConflict(Address from, Lineage own, Lineage peer) {
         if (peer.horizon().cluster() == 0 || peer.wasStoppedDuring(own)) return;
         if (own.horizon().cluster() == 0 || own.wasStoppedDuring(peer)) giveWay(peer);
-        else if (poll == null || context.nowNanos >= poll.untilNanos) {
+        else if (own.isBehind() != peer.isBehind()) {
+            if (own.isBehind()) giveWay(peer);
+        } else if (poll == null || context.nowNanos >= poll.untilNanos) {
             poll = new HistoryPoll(from, peer, context);
             for (Address member : poll.awaited()) outbox.send(member, new Handshake(lineage(), false));
         }
@@ -143,6 +163,7 @@ final class HistoryGuard {
 
     private void join(Lineage peer) {
         resumedMillis = peer.resumedMillis();
+        noteBehind();
         inherited.clear();
         inherited.addAll(peer.passed());
         setHorizon(peer.horizon());
@@ -200,7 +221,7 @@ final class HistoryGuard {
                         || !old.getValue().hasValue()
                         || old.getValue().hasSiblingsOf(context.store.entryOf(old.getKey())));
         join(peer);
-        if (dropped.isEmpty()) return;
+        if (dropped.isEmpty() && awaitsGeneration == null) return; // or this process loses deletes
         CoverageProbe.STATE_SET_ASIDE.hit();
         context.publish(new StateEvent.SetAside(dropped, reason, context.nowNanos));
     }
@@ -231,8 +252,9 @@ final class HistoryGuard {
         if (resumedMillis != 0
                 && checkpoints.passed().get(checkpoints.newest()) instanceof Checkpoint newest
                 && newest.wallMillis() > resumedMillis) resumedMillis = 0;
-        boolean isBehind = limit.hasOverflowed() || !inherited.isEmpty() && checkpoints.newest() < inherited.last();
-        if (isBehind) resumedMillis = Math.max(1, context.clock.wallMillis());
+        if (limit.hasOverflowed()) noteBehind();
+        else if (Horizon.millisOf(checkpoints.horizon().checkpoint()) > behindMillis)
+            behindMillis = 0; // the source is gone
         updateStamp();
         if (checkpoints.awaited().isEmpty()) requests = 0;
         else if (!context.timers.isSet(ReplicaContext.Timer.REQUEST_RETIRED))
@@ -246,7 +268,7 @@ final class HistoryGuard {
     private void updateStamp() {
         Horizon horizon = checkpoints.horizon();
         if (!inherited.isEmpty()) inherited.headSet(horizon.checkpoint(), true).clear();
-        if (horizon.cluster() != 0) outbox.stamp = Stamp.of(horizon, checkpoints.newest(), resumedMillis != 0);
+        if (horizon.cluster() != 0) outbox.stamp = Stamp.of(horizon, checkpoints.newest(), mayLackHistory());
     }
 
     /** Archived origins are in no digest, so a replica that lacks some asks for them. That begins a full reconciliation. */

@@ -9,8 +9,9 @@ import java.util.List;
  *
  * @param passed the ids of the checkpoints that it may take as its horizon, ascending
  * @param resumedMillis see {@link HistoryGuard#resumedMillis}
+ * @param isBehind whether it has yet to catch up as a newcomer, or has had no memory for all of the state
  */
-record Lineage(Horizon horizon, List<Long> passed, long resumedMillis) {
+record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean isBehind) {
     /** Returns whether this replica has the other's horizon, or has caught up with it. */
     boolean canFollow(Lineage other) {
         return horizon.id() == other.horizon.id() || passed.contains(other.horizon.checkpoint());
@@ -46,6 +47,9 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis) {
 
     Lineage visitFields(Fields f) {
         return new Lineage(
-                horizon.visitFields(f), Checkpoint.visitIds(passed, f), f.varint(resumedMillis, 0, Horizon.MAX_MILLIS));
+                horizon.visitFields(f),
+                Checkpoint.visitIds(passed, f),
+                f.varint(resumedMillis, 0, Horizon.MAX_MILLIS),
+                f.flag(isBehind));
     }
 }

@@ -8,6 +8,7 @@ import dev.grapevine.wire.Fields;
  * @param cluster the whole id, while there is no history but that: any replica may take it without a handshake.
  *     Otherwise 0
  * @param newest the last checkpoint that the sender has passed
+ * @param isResumed whether the sender may lack what others have: it has started from its disk, or is behind
  */
 record Stamp(long cluster, int horizon, int newest, boolean isResumed) {
     /** That of a replica without a cluster, whose messages have none. */

@@ -247,6 +247,19 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
+    void aMemberThatLosesOnlyDeletesSaysSoToo() {
+        start(ofSeconds(20));
+        Fault partition = cluster.partition(1);
+        admins(1).remove("mallory");
+        map(1).remove("mallory");
+        map(1).remove("kept");
+        cluster.runFor(ofMinutes(1));
+        partition.heal();
+        cluster.eventually("it says so", ofMinutes(1), () -> nodesThatSetAside().contains(1));
+    }
+
+    @Test
+    @Tag("slow")
     void aLeaveReportsWhatIsSetAside() {
         start(ofMinutes(1));
         Fault partition = cluster.partition(1);
