@@ -186,9 +186,12 @@ final class HealthInvariants {
         if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL)
             return history.had(0, report.at(), Cause.CLOCK);
         if (reason.kind() == Kind.SEPARATION_SHORTENED) return SeparationInvariants.mayLackMemory(history);
+        // It lasts until the job's next run, and a group that has stopped starts none.
         if (reason.kind() == Kind.JOB_FAILING)
             return history.had(0, report.at(), Cause.THROWING_CODE)
-                    && reason.affected().equals(List.of(JobWorkload.NIGHTLY));
+                    && (reason.affected().equals(List.of(JobWorkload.NIGHTLY))
+                            || report.fact().reasons().stream()
+                                    .anyMatch(other -> other.kind() == Kind.RING_UNAVAILABLE));
         if (reason.kind() == Kind.QUORUM_LOST || reason.affected().equals(List.of("replicatedToQuorum")))
             return report.fact().failedMembers() > peers.size();
         List<String> affected = peers.stream()
