@@ -156,7 +156,7 @@ final class FullReconciliation {
                 ? before.context().origin(0)
                 : null;
         boolean isDropped = owner != null && store.logs.get(owner) == null;
-        if (isDropped && initiatorSession != null) initiatorSession.dropped.add(owner);
+        if (owner != null && isDropped && initiatorSession != null) initiatorSession.dropped.add(owner);
         for (ResponderSession session : responderSessions.values()) {
             UnsentEntries unsent = session.unsent;
             // Pruning tells the peer nothing. But it changes an id, which the first request may name.
