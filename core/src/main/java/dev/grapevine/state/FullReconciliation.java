@@ -156,7 +156,7 @@ final class FullReconciliation {
                 ? before.context().origin(0)
                 : null;
         boolean isDropped = owner != null && store.logs.get(owner) == null;
-        if (owner != null && isDropped && initiatorSession != null) initiatorSession.dropped.add(owner);
+        if (isDropped && initiatorSession != null) initiatorSession.dropped.add(owner);
         for (ResponderSession session : responderSessions.values()) {
             UnsentEntries unsent = session.unsent;
             // Pruning tells the peer nothing. But it changes an id, which the first request may name.
@@ -167,7 +167,7 @@ final class FullReconciliation {
             if (after.isAbsent()) session.changed.onRemoved(key);
             if (unsent != null) unsent.onReplaced(key, before);
             if (isDropped && session.completed != null)
-                session.completed = session.completed.filter(origin -> !origin.equals(owner));
+                session.completed = session.completed.filter(origin -> !Objects.equals(origin, owner));
         }
     }
 
