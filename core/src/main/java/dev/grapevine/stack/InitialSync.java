@@ -218,7 +218,14 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             asked.remove(from); // it may have got the data of the member that ended, and be in sync by now
             return;
         }
-        if (inSyncMembers.isEmpty() && response.inSync().isEmpty()) possiblyInSync.remove(from);
+        if (inSyncMembers.isEmpty() && response.inSync().isEmpty()) {
+            possiblyInSync.remove(from);
+            // A dual-stack member may have swapped its addresses since it was noted.
+            possiblyInSync
+                    .values()
+                    .removeIf(identity ->
+                            context.member(identity.name()) instanceof Member member && member.hasAddress(from));
+        }
         // What only a failed member has may be lost, and no later change of it would end the wait for that.
         if (hasFailed(from, context)) return;
         boolean knowsInSyncMember = !response.inSync().isEmpty() || response.knowsPossiblyInSyncMember();

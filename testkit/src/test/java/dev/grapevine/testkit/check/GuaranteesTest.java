@@ -18,6 +18,16 @@ import org.junit.jupiter.api.Test;
 class GuaranteesTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| \\[?`([a-z0-9-]+)`\\S* \\| (.*) \\|$");
 
+    /** Two newcomers each suspect the other of having the data, and respond from another address than the one that was noted. */
+    @Test
+    @Tag("slow")
+    void dualStackMembersGetReadyAfterAllHaveRestartedWithinMilliseconds() {
+        new Checker()
+                .replay(
+                        "seed=700878 members=4 zones kubernetes ipv6 endless-load full-stop(26.886,1,6) full-stop(4.318,0.012,7)")
+                .assertPassed();
+    }
+
     @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
