@@ -30,7 +30,7 @@ final class AuditVote {
      * @param agreed what the replicas should hold; null if the vote has no outcome
      * @param outvoted the peers that hold something else
      */
-    record Verdict(Difference difference, @Nullable Entry agreed, List<Address> outvoted) {}
+    record VoteResult(Difference difference, @Nullable Entry agreed, List<Address> outvoted) {}
 
     private final ReplicaContext context;
     private final StateStore store;
@@ -112,9 +112,9 @@ final class AuditVote {
     }
 
     /** Returns the faults that the ballots so far prove. */
-    List<Verdict> count() {
+    List<VoteResult> count() {
         Map<Address, Ballot> valid = validBallots();
-        List<Verdict> verdicts = new ArrayList<>();
+        List<VoteResult> results = new ArrayList<>();
         int counted = own.size() - leftOut().size();
         for (int i = 0; i < counted; i++) {
             StateKey key = poll.keys().get(i);
@@ -126,16 +126,16 @@ final class AuditVote {
                     votes.put(
                             ballot.getKey(), ballot.getValue().entries().get(i).entry());
             if (votes.values().stream().allMatch(local::hasValuesOf)) continue;
-            if (votes.values().stream().allMatch(this::predatesVote)) verdicts.add(verdict(key, local, votes));
+            if (votes.values().stream().allMatch(this::predatesVote)) results.add(result(key, local, votes));
         }
-        return verdicts;
+        return results;
     }
 
     private boolean predatesVote(Entry entry) {
         return entry.context().isCoveredBy((origin, version) -> poll.completed().covers(origin, version, store));
     }
 
-    private Verdict verdict(StateKey key, Entry local, Map<Address, Entry> votes) {
+    private VoteResult result(StateKey key, Entry local, Map<Address, Entry> votes) {
         List<Entry> all = new ArrayList<>(votes.values());
         all.add(local);
         Entry agreed = outcome(key, all);
@@ -149,7 +149,7 @@ final class AuditVote {
         });
         if (agreed == null || !local.hasValuesOf(agreed)) members.add(context.nodeStateOrigin.node());
         members.sort(null);
-        return new Verdict(new Difference(key, members, agreed != null), agreed, outvoted);
+        return new VoteResult(new Difference(key, members, agreed != null), agreed, outvoted);
     }
 
     /** Failed members count towards the majority, so that a small side of a partition decides nothing. */

@@ -8,7 +8,7 @@ import dev.grapevine.state.AuditMessage.Outvoted;
 import dev.grapevine.state.AuditMessage.Poll;
 import dev.grapevine.state.AuditMessage.Slice;
 import dev.grapevine.state.AuditResult.Difference;
-import dev.grapevine.state.AuditVote.Verdict;
+import dev.grapevine.state.AuditVote.VoteResult;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -217,32 +217,32 @@ final class Auditor {
         boolean mayVote = mayVote();
         if (!mayVote || !ended.hasCounted(first.peer)) listener.onUndecided();
         if (!mayVote) return;
-        List<Verdict> verdicts = ended.count();
+        List<VoteResult> results = ended.count();
         for (StateKey key : ended.leftOut())
             suspect(
                     key,
                     new Suspect(store.entryOf(key), first.peer, first.completed, context.nowNanos, first.tellsOthers));
 
         Map<Address, List<StateKey>> outvoted = new LinkedHashMap<>();
-        for (Verdict verdict : verdicts) {
-            listener.onDifference(verdict.difference());
-            for (Address peer : verdict.outvoted())
+        for (VoteResult result : results) {
+            listener.onDifference(result.difference());
+            for (Address peer : result.outvoted())
                 outvoted.computeIfAbsent(peer, absent -> new ArrayList<>())
-                        .add(verdict.difference().key());
+                        .add(result.difference().key());
         }
         if (first.tellsOthers)
             outvoted.forEach((peer, keys) -> outbox.sendBulk(peer, new StateMessage.Audit(new Outvoted(keys)), true));
-        repair(verdicts);
+        repair(results);
     }
 
-    private void repair(List<Verdict> verdicts) {
+    private void repair(List<VoteResult> results) {
         List<StateKey> repaired = new ArrayList<>();
         List<StateKey> unresolved = new ArrayList<>();
         Map<StateKey, Entry> dropped = new TreeMap<>();
-        for (Verdict verdict : verdicts) {
-            StateKey key = verdict.difference().key();
+        for (VoteResult result : results) {
+            StateKey key = result.difference().key();
             Entry before = store.entryOf(key);
-            Entry agreed = verdict.agreed();
+            Entry agreed = result.agreed();
             if (agreed == null) unresolved.add(key);
             if (agreed == null || before.hasValuesOf(agreed)) continue;
             boolean losesValue = before.liveSiblings().stream()

@@ -15,7 +15,7 @@ final class PackedDeletes {
     private final ByteBuffer bytes;
     private final long newest;
 
-    /** @throws MalformedPacketException if the remaining bytes are not a whole number of deletes */
+    /** @throws MalformedPacketException if the remaining bytes end within a delete */
     PackedDeletes(ByteBuffer from) {
         bytes = from.slice();
         Fields.reader(from).check(bytes.remaining() % DELETE_BYTES == 0);

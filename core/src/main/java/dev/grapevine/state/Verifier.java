@@ -85,7 +85,7 @@ final class Verifier implements Auditor.Listener {
             run.differences.putIfAbsent(difference.key(), difference);
     }
 
-    /** Only a pass that leaves no doubt counts. */
+    /** Only a pass in which no key stayed undecided counts. */
     @Override
     public void onUndecided() {
         if (run != null) run.pass = new AuditPass(context, 0);

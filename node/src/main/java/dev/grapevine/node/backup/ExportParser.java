@@ -139,7 +139,7 @@ final class ExportParser {
 
     private static void checkCounter(String text) {
         if (!text.matches("-?[0-9]{1,18}") || Math.abs(Long.parseLong(text)) > MAX_COUNTER)
-            throw new IllegalArgumentException("the value of a counter must be a whole number of at most " + MAX_COUNTER
+            throw new IllegalArgumentException("the value of a counter must be an integer of at most " + MAX_COUNTER
                     + " in magnitude, not " + shown(text));
     }
 
