@@ -449,7 +449,8 @@ final class LeaseOwnership implements OwnershipStrategy {
 
     @Override
     public @Nullable String warning() {
-        if (holder.isLeased() && outages.isLong())
+        if (!holder.isLeased()) return null; // a configuration that has stopped may list members that are long gone
+        if (outages.isLong())
             return "has not settled: for 20 s or more, keys have been without a reachable owner; look for members that crash or are cut off";
         return holder.hasDifferentArbiters()
                 ? "does not use its arbiter, because the members have different ones"

@@ -176,6 +176,14 @@ class ArbiterRolloutTest extends RingWithArbiter {
         run(10);
         assertOwnedWithin(0);
         assertThat(reason(3, NodeHealth.Kind.RING_DEGRADED)).contains("the members have different ones");
+
+        cluster.crash(4);
+        cluster.crash(5);
+        run(30);
+        assertThat(cluster.node(3).health().has(NodeHealth.Kind.RING_UNAVAILABLE)).isTrue();
+        assertThat(cluster.node(3).health().has(NodeHealth.Kind.RING_DEGRADED))
+                .as("the member with the other arbiter is gone")
+                .isFalse();
     }
 
     @Test
