@@ -1,6 +1,7 @@
 package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.testkit.faults.AddressReuse;
 import dev.grapevine.testkit.faults.DuplicateName;
 import dev.grapevine.testkit.faults.Run;
@@ -207,10 +208,17 @@ final class LifecycleInvariants {
                         history.instances().stream().anyMatch(other -> other.wasAwake(leave.from(), leave.to()));
                 if (leave.hits(left.instance()) && hasPeer && history.isAlone(leave, leave.to() - leave.from()))
                     checks.require(
-                            left.fact().unconfirmed().isEmpty(),
+                            left.fact().unconfirmed().isEmpty() || holdsSetAside(history, left.instance()),
                             left,
                             () -> left.instance() + " leaves " + left.fact().unconfirmed());
             }
+    }
+
+    /** Such a member is not healthy, and names those values when it leaves. */
+    private static boolean holdsSetAside(History history, Instance leaver) {
+        return history.events(MemberWorkload.Alarms.class).stream()
+                .anyMatch(alarms ->
+                        alarms.instance() == leaver && alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE));
     }
 
     private static void closeDrains(History history, Checks checks) {
