@@ -80,6 +80,8 @@ public enum CoverageProbe {
     CHECKPOINT_FORGOTTEN,
     /** Members have made checkpoints while they were apart, and meet again in time. */
     HISTORIES_MERGED,
+    /** Updates of a writer that has ended have been missing for {@code maxSeparation}, and are given up. */
+    GAP_CLOSED,
     /** All live members have seen a delete. */
     TOMBSTONE_COLLECTED,
     /** One key has been written by three processes that have ended, faster than its history is collected. */

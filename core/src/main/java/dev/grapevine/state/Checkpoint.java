@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param parents several if the members were apart, and made checkpoints of their own
  * @param completed the origins that have advanced, with their versions
  * @param retired likewise those that have ended, and whose values are all overwritten
+ * @param gaps those that have ended, and of which some updates are missing, each with its {@link OriginLog#gapDigest}.
+ *     A member that is away may have them, so a gap is closed only when the checkpoint is forgotten
  * @param deletes those in LWW maps that it takes over from their entries
  */
 record Checkpoint(
@@ -27,6 +29,7 @@ record Checkpoint(
         List<Long> parents,
         VersionVector completed,
         VersionVector retired,
+        VersionVector gaps,
         PackedDeletes deletes) {
     /** No collection has this type. */
     static final String NAMESPACE = "h";
@@ -54,6 +57,7 @@ record Checkpoint(
         visitIds(parents, out);
         completed.visitFields(out);
         retired.visitFields(out);
+        gaps.visitFields(out);
         deletes.write(out);
         return Value.of(out.toByteArray());
     }
@@ -74,6 +78,7 @@ record Checkpoint(
                     head.cluster(),
                     head.wallMillis(),
                     visitIds(List.of(), in),
+                    VersionVector.EMPTY.visitFields(in).filter(Origin::shared),
                     VersionVector.EMPTY.visitFields(in).filter(Origin::shared),
                     VersionVector.EMPTY.visitFields(in).filter(Origin::shared),
                     new PackedDeletes(bytes));

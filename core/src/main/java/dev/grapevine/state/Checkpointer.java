@@ -159,6 +159,7 @@ final class Checkpointer {
                 logs.vector(log ->
                         log.origin.shared() && !log.isRetired() && log.complete > log.checkpointed ? log.complete : 0),
                 logs.vector(log -> log.isRetired() && !log.isArchived() ? log.complete : 0),
+                logs.vector(log -> log.ended ? log.gapDigest() : 0),
                 PackedDeletes.of(taken));
         if (next.parents().size() > 1) CoverageProbe.HISTORIES_MERGED.hit();
         if (!taken.isEmpty()) CoverageProbe.LWW_DELETE_PACKED.hit();

@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The history that a replica remembers: the {@link Checkpoint}s after its {@link Horizon}. Deletes and retired origins
- * are forgotten with their checkpoint, and in no other way.
+ * The history that a replica remembers: the {@link Checkpoint}s after its {@link Horizon}. Deletes, retired origins and
+ * missing updates are forgotten with their checkpoint, and in no other way.
  */
 final class Checkpoints {
     private final OriginLogRegistry logs;
@@ -160,6 +160,7 @@ final class Checkpoints {
         List<Checkpoint> forgotten = List.copyOf(before.values());
         before.clear();
         CoverageProbe.CHECKPOINT_FORGOTTEN.hit();
+        for (Checkpoint checkpoint : forgotten) logs.closeGaps(checkpoint.gaps());
         for (Checkpoint checkpoint : forgotten)
             for (int i = 0; i < checkpoint.retired().size(); i++) {
                 OriginLog log = logs.get(checkpoint.retired().origin(i));

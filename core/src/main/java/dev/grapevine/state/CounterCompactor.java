@@ -92,7 +92,7 @@ final class CounterCompactor {
                 for (CounterState view : views) corrections.add(view.without(run -> CounterDeletes.hasRun(run, store)));
             List<Compaction> own = views.stream()
                     .map(view -> view.compact(this::isRunning, store.checkpoints, context.limits))
-                    .filter(step -> !step.isEmpty())
+                    .filter(step -> !step.isEmpty() && !isBeyondGap(step.base()))
                     .toList();
             if (!steps.addAll(own)) remaining.remove();
         }
@@ -102,6 +102,11 @@ final class CounterCompactor {
         CoverageProbe.FOLDED_RUN_DELETED.hit();
         apply(corrections);
         return List.of();
+    }
+
+    /** Returns whether a run has an update that may not be complete before the horizon moves. */
+    private boolean isBeyondGap(@Nullable CounterRun run) {
+        return run != null && !store.hasSeen(store.entryOf(run.key()).context().filter(store.logs::hasEnded));
     }
 
     private boolean isRunning(Origin origin) {

@@ -128,19 +128,14 @@ final class DeltaExchange {
         if (delta.broadcastBytes() == 0) puller.onDelta(from, delta, advanced);
     }
 
-    /** Returns whether the log may have a gap that ordinary gossip will not fill. */
+    /**
+     * Returns whether the log may have a gap that ordinary gossip will not fill, as when the sender of a truncated delta
+     * has died. A pull begins at the gap, and may not reach what a peer has beyond it.
+     */
     boolean isStuck(OriginLog log) {
-        return isStuck(log, log.ended);
-    }
-
-    /** Like {@link #isStuck}, given a peer with other updates beyond the gap. A pull begins at the gap, and may not reach those. */
-    boolean isStuckBehindPeer(OriginLog log) {
         Member writer =
                 log.origin.shared() ? context.members.writer(log.origin) : context.members.get(log.origin.node());
-        return isStuck(log, log.ended || writer == null || !writer.isLive());
-    }
-
-    private boolean isStuck(OriginLog log, boolean isWriterAway) {
+        boolean isWriterAway = log.ended || writer == null || !writer.isLive();
         long timeoutNanos = 2 * Followers.SILENT_INTERVALS * context.settings.intervalNanos(); // two pulls
         // A large transfer is in progress. A full reconciliation now would send it twice.
         if (context.nowNanos - truncatedNanos <= timeoutNanos) return false;

@@ -67,6 +67,7 @@ final class FullReconciliation {
                 new TreeSet<>(); // keys that changed locally during the session, except by merging the peer's entries
         final Set<Origin> dropped =
                 new HashSet<>(); // node state whose owner was reaped, and may return; never iterated
+        final long gaps = gaps();
         int exchange = -1; // until the differences are known
         OptionalLong peerDigest = OptionalLong.empty(); // of the peer's ids that the requests rely on
         VersionVector adopted = VersionVector.EMPTY; // the peer's versions in the last round
@@ -324,7 +325,6 @@ final class FullReconciliation {
                 "a peer's progress is adopted only with all entries that it sent");
         CoverageProbe.RECONCILIATION_FINISHED.hit();
         limit.onReconciled();
-        boolean hadGap = mayHaveGap();
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
         store.finishReconciliation(
                 peerCompleted.filter(origin -> context.members.accepts(origin)
@@ -337,7 +337,7 @@ final class FullReconciliation {
         // If rounds do not get shorter, another peer may have a better link.
         if (roundNanos > LAST_ROUND_INTERVALS * context.settings.intervalNanos() && roundNanos < session.lastRoundNanos)
             startNextRound(session, peerCompleted);
-        else endSession(hadGap && mayHaveGap());
+        else endSession(!hasMissedTombstones && session.gaps != 0 && session.gaps == gaps());
         rounds.extend(false);
     }
 
@@ -365,9 +365,11 @@ final class FullReconciliation {
         return !store.hasSeen(finished.collected().filter(Origin::shared));
     }
 
-    private boolean mayHaveGap() {
-        for (OriginLog log : store.logs.all()) if (log.mayHaveGap()) return true;
-        return false;
+    /** Returns a hash of the logs that have a gap; 0 for none. A session that was started for one should change it. */
+    private long gaps() {
+        long hash = 0;
+        for (OriginLog log : store.logs.all()) hash += log.mayHaveGap() ? log.gapDigest() : 0;
+        return hash;
     }
 
     // ---- responder ----

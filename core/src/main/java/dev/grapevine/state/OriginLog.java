@@ -25,7 +25,7 @@ final class OriginLog {
     private final VersionIndex slots = new VersionIndex();
     private NavigableMap<Long, Long> bufferedRanges =
             Collections.emptyNavigableMap(); // ranges that arrived out of order
-    private long outOfOrderHash; // XOR of the hashes of the slots above maxVersion
+    private long incompleteHash; // XOR of the hashes of the slots above complete
     long lastDigest; // this log's current contribution to the registry's hash
 
     long maxVersion; // the log has been read up to this version
@@ -64,14 +64,22 @@ final class OriginLog {
         return slots.lastVersion();
     }
 
-    /** Returns a hash of the slots above {@code maxVersion} and of a possible gap below it; 0 if there is neither. */
+    /**
+     * Returns a hash of a possible gap and of the slots beyond it; 0 if there is neither. So logs with equal digests have
+     * nothing to give each other, even if the gap never closes.
+     */
     int outOfOrderHash() {
-        long hash = mayHaveGap() ? outOfOrderHash ^ Hash.mix(~complete) : outOfOrderHash;
+        long hash = mayHaveGap() ? incompleteHash ^ Hash.mix(~complete) : incompleteHash;
         return (int) (hash ^ hash >>> 32);
     }
 
     boolean hasOutOfOrderUpdates() {
-        return outOfOrderHash != 0;
+        return incompleteHash != 0 && lastVersion() > maxVersion;
+    }
+
+    /** Returns a positive number that tells what the log has around its gap; 0 if it has none. */
+    long gapDigest() {
+        return outOfOrderHash() == 0 ? 0 : Integer.toUnsignedLong(OriginLogRegistry.fold(digest())) + 1;
     }
 
     /** Returns whether an update below {@code maxVersion} may be missing. */
@@ -91,19 +99,23 @@ final class OriginLog {
 
     /** Returns whether the log has anything to offer to peers. */
     boolean isActive() {
-        return (maxVersion > 0 || outOfOrderHash != 0) && !isArchived();
+        return (maxVersion > 0 || incompleteHash != 0) && !isArchived();
     }
 
     /** Advances {@code maxVersion} to {@code to}. The log has no gaps once it reaches {@code required}. */
     void advance(long to, long required) {
         if (to <= maxVersion) return;
         Invariant.check(complete <= maxVersion, "a log is complete only as far as it was read");
-        for (VersionIndex.Cursor slot = slots.after(maxVersion); slot.next() && slot.version() <= to; )
-            outOfOrderHash ^= Hash.mix(slot.version());
         maxVersion = to;
         requiredVersion = Math.max(requiredVersion, required);
-        if (maxVersion >= requiredVersion) complete = maxVersion;
+        if (maxVersion >= requiredVersion) completeUpTo(maxVersion);
         if (mayHaveGap()) CoverageProbe.LOG_HAS_GAP.hit();
+    }
+
+    private void completeUpTo(long version) {
+        for (VersionIndex.Cursor slot = slots.after(complete); slot.next() && slot.version() <= version; )
+            incompleteHash ^= Hash.mix(slot.version());
+        complete = Math.max(complete, version);
     }
 
     /**
@@ -148,15 +160,20 @@ final class OriginLog {
     /** Marks everything up to {@code version} as complete. */
     void markComplete(long version) {
         advance(version, 0);
-        complete = Math.max(complete, version);
+        completeUpTo(version);
         takeBufferedRanges();
         Invariant.check(complete <= maxVersion, "a log is complete only as far as it was read");
     }
 
+    /** Gives up on the missing updates. */
+    void closeGap() {
+        markComplete(Math.max(lastVersion(), requiredVersion));
+    }
+
     /** Moves a key's slot from version {@code old} to {@code version}; 0 stands for none. */
     void move(long rowId, long old, long version) {
-        if (old > 0 && slots.remove(old) && old > maxVersion) outOfOrderHash ^= Hash.mix(old);
-        if (version > 0 && slots.put(version, rowId) && version > maxVersion) outOfOrderHash ^= Hash.mix(version);
+        if (old > 0 && slots.remove(old) && old > complete) incompleteHash ^= Hash.mix(old);
+        if (version > 0 && slots.put(version, rowId) && version > complete) incompleteHash ^= Hash.mix(version);
     }
 
     /** Returns this log's contribution to the registry's hash. */

@@ -135,6 +135,16 @@ final class OriginLogRegistry {
         }
     }
 
+    /** Closes the gaps that are still as a checkpoint has listed them. */
+    void closeGaps(VersionVector gaps) {
+        for (int i = 0; i < gaps.size(); i++) {
+            if (!(get(gaps.origin(i)) instanceof OriginLog log) || log.gapDigest() != gaps.version(i)) continue;
+            CoverageProbe.GAP_CLOSED.hit();
+            log.closeGap();
+            onLogChanged(log);
+        }
+    }
+
     void unarchiveAll() {
         for (OriginLog log : all()) {
             log.archived = 0;

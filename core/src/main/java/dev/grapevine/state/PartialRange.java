@@ -14,11 +14,7 @@ final class PartialRange {
 
     static SequenceRange of(OriginLog log) {
         long version = Math.max(log.maxVersion, log.lastVersion());
-        return new SequenceRange(log.origin.hash(), version, version + digest(log));
-    }
-
-    private static long digest(OriginLog log) {
-        return Integer.toUnsignedLong(OriginLogRegistry.fold(log.digest())) + 1;
+        return new SequenceRange(log.origin.hash(), version, version + log.gapDigest());
     }
 
     private static long length(SequenceRange range) {
@@ -27,7 +23,7 @@ final class PartialRange {
 
     /** Returns whether a log has a range, which may also be one complete version. */
     static boolean isContainedIn(OriginLog log, SequenceRange range) {
-        return log.complete >= range.first() || length(range) == digest(log);
+        return log.complete >= range.first() || length(range) > 0 && length(range) == log.gapDigest();
     }
 
     /** Takes the digest from a later range. The version stays, or a newcomer would never catch up with a busy writer. */

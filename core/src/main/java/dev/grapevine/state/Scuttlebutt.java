@@ -140,7 +140,7 @@ final class Scuttlebutt {
             OriginLog log = logs.get(entry.origin());
             long local = log == null ? 0 : log.maxVersion;
             if (entry.isSameAs(log) || refuter.refuteIfForged(entry.origin(), entry.version())) continue;
-            if (log != null && entry.version() == local && deltas.isStuckBehindPeer(log)) reconciliation.start(from);
+            if (log != null && entry.version() == local && deltas.isStuck(log)) reconciliation.start(from);
             if (entry.hasNewsFor(log) && !puller.isPulling(entry.origin()) && rounds.mayRequest(entry.origin()))
                 requests.add(new OriginVersion(entry.origin(), local, 0));
         }

@@ -33,7 +33,7 @@ public sealed interface StateMessage extends Encodable {
     /**
      * How far the sender has read an origin's updates; {@code origin} is {@link Origin#hash}.
      *
-     * @param outOfOrderHash a hash of the updates that the sender has above {@code version}, 0 for none
+     * @param outOfOrderHash see {@link OriginLog#outOfOrderHash}
      */
     record OriginVersion(long origin, long version, int outOfOrderHash) {
         private static final OriginVersion PROTOTYPE = new OriginVersion(0, 0, 0);

@@ -30,8 +30,6 @@ import dev.grapevine.state.StateMessage.Watch;
 import dev.grapevine.state.reconcile.ReconcileMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
@@ -49,8 +47,6 @@ import org.jspecify.annotations.Nullable;
  * {@link Watches} learn which members have an update. This class wires the parts and routes inputs; none of them knows it.
  */
 public final class StateReplica implements Protocol<StateMessage, StateCommand>, Drainable {
-
-    private static final long LOST_UPDATE_NANOS = 600_000_000_000L; // the bound of the guarantee members-converge
 
     private final ReplicaContext context;
     private final StateStore store;
@@ -83,8 +79,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final HistoryGuard history;
     private final Audits audits;
     private final Checkpointer checkpointer;
-    // A log that is known only from other origins' entries has never advanced, so changedNanos says nothing about it.
-    private final Map<OriginLog, Long> stuckSinceNanos = new LinkedHashMap<>();
     private @Nullable StateLoader loader; // until the last batch has arrived
     private @Nullable StatePersister persister;
     private List<Effect<StateMessage>> effects = new ArrayList<>();
@@ -354,7 +348,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 }
                 case HEARTBEAT -> {
                     if (store.logs.created() != checkedLogs) checkAllOrigins();
-                    reconcileIfStuck();
                     pulls.trim();
                     if (lwwDeletes.removeFromNodeState()) context.schedule(Timer.EXPIRE_NODE_STATE, context.nowNanos);
                     quotas.forgetOldRejections();
@@ -392,30 +385,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (!limit.hasOverflowed()) return;
         reconciliation.start(peer);
         rounds.extend(false); // only a reconciliation ends an overflow, so the rounds must outlast its backoff
-    }
-
-    // Starts a full reconciliation if the rest of a truncated delta does not arrive, for example because its sender
-    // died. If no member has the rest, it is lost.
-    private void reconcileIfStuck() {
-        List<OriginLog> stuck =
-                store.logs.all().stream().filter(deltas::isStuck).toList();
-        stuckSinceNanos.keySet().retainAll(new HashSet<>(stuck));
-        for (OriginLog log : stuck) stuckSinceNanos.putIfAbsent(log, context.nowNanos);
-        for (OriginLog log : stuck) {
-            long sinceNanos = Math.max(log.changedNanos, stuckSinceNanos.getOrDefault(log, context.nowNanos));
-            if (log.ended
-                    && !context.isJoining
-                    && context.members.unreachable().isEmpty()
-                    && context.nowNanos - sinceNanos >= LOST_UPDATE_NANOS) {
-                log.markComplete(Math.max(log.lastVersion(), log.requiredVersion));
-                store.logs.onLogChanged(log);
-                rounds.extend(false);
-                continue;
-            }
-            Address peer = rounds.randomPeer();
-            if (peer != null) reconciliation.start(peer);
-            return;
-        }
     }
 
     // ---- members ----

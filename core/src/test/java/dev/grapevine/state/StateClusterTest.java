@@ -350,8 +350,9 @@ class StateClusterTest {
     }
 
     @Test
-    void anUpdateLostWithItsWriterDoesNotBlockTombstoneCollection() {
-        StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL), 1);
+    void anUpdateLostWithItsWriterBlocksTombstoneCollectionOnlyForMaxSeparation() {
+        StateCluster cluster =
+                new StateCluster(3, StateCluster.settings(INTERVAL).withMaxSeparationNanos(1200 * SECOND), 1);
         StateKey key = StateKey.shared("mx", "k");
         Origin writer = new Origin("gone", 1, true);
         Entry second =
@@ -362,10 +363,10 @@ class StateClusterTest {
             cluster.inject(node, new Input.Received<>(StateCluster.address((node + 1) % 3), message));
         cluster.checkInvariants = false;
         cluster.remove(0, key);
-        cluster.runFor(60 * SECOND);
+        cluster.runFor(1200 * SECOND);
         for (StateReplica node : cluster.nodes)
             assertThat(node.store().entries()).hasSize(1);
-        cluster.runFor(1500 * SECOND);
+        cluster.runFor(100 * SECOND);
         for (StateReplica node : cluster.nodes)
             assertThat(node.store().entries()).as("the tombstone is collected").isEmpty();
     }

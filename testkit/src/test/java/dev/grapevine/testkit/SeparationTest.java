@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -114,6 +115,52 @@ class SeparationTest {
                     .containsEntry("kept", "replicated");
             assertThat(node.state().set("admins", Codec.STRING).elements()).isEmpty();
         }
+    }
+
+    /** Only the writer's disk has "unreplicated". The others have its next updates, so their logs have a gap. */
+    private void crashWithAGap(int writer) {
+        Fault partition = cluster.partition(writer);
+        cluster.await(map(writer).put("unreplicated", "flushed"));
+        cluster.await(cluster.node(writer).state().flush());
+        cluster.runFor(ofMillis(20));
+        partition.heal();
+        map(writer).put("later", "replicated");
+        admins(writer).remove("mallory");
+        cluster.eventually("the later update arrives", ofSeconds(1), () -> map(0).get("later").isPresent());
+        cluster.crash(writer);
+        cluster.runFor(ofSeconds(30));
+        assertThat(map(0).get("unreplicated")).isEmpty();
+        map(1).remove("mallory");
+    }
+
+    @Test
+    @Tag("slow")
+    void anUpdateThatOnlyACrashedWritersDiskHasIsMergedThoughLaterOnesHaveSpread() {
+        start(ofMinutes(20));
+        stop(3, 4, 5);
+        crashWithAGap(2);
+        cluster.runFor(ofMinutes(18));
+        replace(1);
+
+        cluster.await(cluster.start(2).initialSync());
+        assertAllHave(0, "kept", "later", "unreplicated");
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void aGapIsClosedOnlyWhenWhoeverCouldFillItWouldBeRefused() {
+        start(SEPARATION);
+        stop(3, 4, 5);
+        crashWithAGap(2);
+        cluster.runFor(ofMinutes(5));
+        assertThat(cluster.node(0).state().status().tombstones()).isPositive();
+        cluster.runFor(BEYOND.minusMinutes(4));
+        assertThat(cluster.node(0).state().status().tombstones()).isZero();
+
+        cluster.await(cluster.start(2).initialSync());
+        assertAllHave(0, "kept", "later");
+        assertThat(nodesThatSetAside()).containsExactly(2);
     }
 
     @Test
