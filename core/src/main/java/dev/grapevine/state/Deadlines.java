@@ -18,9 +18,12 @@ final class Deadlines {
         }
     }
 
+    /** @param turns how often the key has waited in vain for another member to purge it */
+    record Wait(StateKey key, long sinceNanos, int turns) {}
+
     private final TreeSet<Deadline> upcoming = new TreeSet<>();
-    // Keys with an expired value that is not purged yet, and since when they wait; oldest first.
-    private final LinkedHashMap<StateKey, Long> expired = new LinkedHashMap<>();
+    // Keys with an expired value that is not purged yet; oldest first.
+    private final LinkedHashMap<StateKey, Wait> expired = new LinkedHashMap<>();
     private long wallMillis;
     private long nowNanos;
 
@@ -41,7 +44,7 @@ final class Deadlines {
         marked.replaceAll(sibling -> hasExpired(sibling, before) ? sibling.asExpired() : sibling);
         for (Sibling sibling : marked)
             if (sibling.hasDeadline() && sibling.isLive()) upcoming.add(new Deadline(sibling.deadlineMillis(), key));
-        if (marked.stream().anyMatch(Sibling::isExpired)) expired.putIfAbsent(key, nowNanos);
+        if (marked.stream().anyMatch(Sibling::isExpired)) expired.putIfAbsent(key, new Wait(key, nowNanos, 0));
         else expired.remove(key);
         return new Entry(after.context(), List.copyOf(marked));
     }
@@ -73,17 +76,14 @@ final class Deadlines {
         return List.copyOf(expired.keySet());
     }
 
-    /** Returns whether a key has waited this long to be purged. */
-    boolean hasWaited(long nanos) {
-        return !expired.isEmpty() && nowNanos - expired.firstEntry().getValue() >= nanos;
+    /** Returns the longest wait for a purge, if it has lasted this long; otherwise null. */
+    @Nullable
+    Wait longestWait(long nanos) {
+        Wait oldest = expired.isEmpty() ? null : expired.firstEntry().getValue();
+        return oldest != null && nowNanos - oldest.sinceNanos >= nanos ? oldest : null;
     }
 
-    /** Returns a key that has waited this long to be purged, and restarts its wait; null if there is none. */
-    @Nullable
-    StateKey pollWaiting(long waitedNanos) {
-        if (!hasWaited(waitedNanos)) return null;
-        StateKey key = expired.pollFirstEntry().getKey();
-        expired.put(key, nowNanos);
-        return key;
+    void waitAgain(StateKey key, int turns) {
+        expired.putLast(key, new Wait(key, nowNanos, turns));
     }
 }

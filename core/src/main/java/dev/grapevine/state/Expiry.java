@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *     version and no hash, and the node still passes the value on, so a clock that is ahead affects no other node.
  * <li>One node <em>purges</em> it with an ordinary update, which frees it everywhere. That is the writer, if its monotonic
  *     clock agrees. What is left after ten seconds is purged by the live member with the first name, if the clocks of other
- *     hosts agree ({@link MajorityClock}).
+ *     hosts agree ({@link MajorityClock}). Every ten seconds the next member has its turn too, since the first may lack the
+ *     value, or have a slow clock.
  * </ol>
  */
 final class Expiry {
@@ -59,7 +60,7 @@ final class Expiry {
             hide(key);
             purge(key, isOwnAndDue(key));
         }
-        if (deadlines.hasWaited(TAKEOVER_NANOS)) remaining = purgeOverdue(remaining);
+        remaining = purgeOverdue(remaining);
         long sleepNanos = Limit.EXPIRIES_PER_INPUT.crossedIf(remaining == 0)
                 ? 1
                 : Math.min(deadlines.millisUntilNext(), MAX_SLEEP_MILLIS) * 1_000_000;
@@ -99,16 +100,17 @@ final class Expiry {
 
     /** Looks at up to {@code remaining} keys that their writers have not purged, and returns what is left of that number. */
     private int purgeOverdue(int remaining) {
-        boolean standsIn = !context.isJoining
-                && context.members.isFirstLive(context.nodeStateOrigin.node())
-                && context.members.aliveCount() >= context.members.minLive();
-        long agreedMillis = standsIn ? majorityClock.read() : 0;
-        if (standsIn && agreedMillis == 0) return remaining;
-        boolean hasAgreed = standsIn && !majorityClock.isOnlyHostLeft();
-        Predicate<Sibling> isAgreed =
-                sibling -> hasAgreed && sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis;
-        for (StateKey key; remaining > 0 && (key = deadlines.pollWaiting(TAKEOVER_NANOS)) != null; remaining--)
-            purge(key, isOwnAndDue(key).or(isAgreed));
+        for (Deadlines.Wait wait; remaining > 0 && (wait = deadlines.longestWait(TAKEOVER_NANOS)) != null; remaining--) {
+            boolean isInMajority = !context.isJoining && context.members.aliveCount() >= context.members.minLive();
+            boolean standsIn = isInMajority && wait.turns() >= context.view.selfIndex();
+            long agreedMillis = standsIn ? majorityClock.read() : 0;
+            if (standsIn && agreedMillis == 0) break;
+            boolean hasAgreed = standsIn && !majorityClock.isOnlyHostLeft();
+            Predicate<Sibling> isAgreed =
+                    sibling -> hasAgreed && sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis;
+            deadlines.waitAgain(wait.key(), isInMajority ? wait.turns() + 1 : 0);
+            purge(wait.key(), isOwnAndDue(wait.key()).or(isAgreed));
+        }
         return remaining;
     }
 

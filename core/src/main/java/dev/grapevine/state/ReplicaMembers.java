@@ -180,11 +180,6 @@ final class ReplicaMembers {
         return index < 0 ? null : get(byWriter.asList().get(index).name);
     }
 
-    /** Returns whether no live member has a name before this one. That member does what only one should do. */
-    boolean isFirstLive(String name) {
-        return live.lowerBound(member -> member.name().compareTo(name)) == 0;
-    }
-
     /** Returns the addresses of the live members, excluding this node. */
     List<Address> livePeers() {
         return snapshot.livePeers();

@@ -336,6 +336,18 @@ class ExpiryTest {
         assertThat(map(ahead == 0 ? 1 : 0).get("k")).hasValue("v");
     }
 
+    /** The same happens to a first member that has no memory for the value. */
+    @Test
+    void theNextMemberPurgesWhatTheFirstDoesNot() {
+        Grapevine writer = cluster.add();
+        cluster.awaitJoined();
+        setClock(0, -HOUR_MILLIS);
+        map(3).put("k", "v", TTL);
+        writer.close();
+        cluster.runFor(TTL.plusSeconds(25));
+        assertThat(sizes()).containsExactly(0, 0, 0);
+    }
+
     /** The first two members run on one machine, and the value's writer has left. */
     @ParameterizedTest
     @CsvSource({"true, false, true", "true, true, false", "false, false, false"})
