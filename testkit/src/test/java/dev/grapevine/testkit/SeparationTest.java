@@ -164,6 +164,26 @@ class SeparationTest {
     }
 
     @Test
+    void podsWhoseSeedsHaveTheVolumesMayStartFirstAfterAFullStop() {
+        try (SimulatedCluster site = SimulatedCluster.of(5, 1)) {
+            site.settings(i -> i < 3
+                    ? Grapevine.builder("n" + i).dataDirectory(directory.resolve("n" + i)).fsyncInterval(ofHours(1))
+                    : Grapevine.builder("pod-" + starts++));
+            site.awaitJoined(); // the first three nodes are the seeds
+            site.node(3).state().counter("orders").add(5);
+            site.runFor(ofSeconds(5));
+            site.await(site.node(0).state().flush());
+            for (int node = 0; node < 5; node++) site.crash(node);
+
+            for (int node = 3; node < 5; node++) site.start(node).state().counter("orders").add(1);
+            site.runFor(ofMinutes(3));
+            site.start(0);
+            site.runFor(ofMinutes(1));
+            for (Grapevine node : site.up()) assertThat(node.state().counter("orders").value()).isEqualTo(7);
+        }
+    }
+
+    @Test
     @Tag("slow")
     void aDiskThatReturnsInTimeIsMergedHoweverManyDeletesAndRestartsThereWere() {
         start(SEPARATION);
