@@ -5,7 +5,7 @@
   <artifactId>grapevine-testkit</artifactId>
   <name>Grapevine testkit</name>
   <description>Runs your code on a simulated cluster, in virtual time: a JUnit extension, and a checker that searches for bugs.</description>
-  <properties><test.jit>${test.jit.optimizing}</test.jit></properties>
+  <properties><test.processes>2</test.processes><test.jit>${test.jit.optimizing}</test.jit></properties> <!-- or a core is idle -->
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

@@ -12,7 +12,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An expired value is purged by one member, and in the end leaves nothing in memory or on disk. */
 class PurgeTest {
     private static final long SECOND = StateCluster.SECOND;
-    private static final long CHECKPOINT_NANOS = StateSettings.DEFAULT_SEPARATION_NANOS / 64;
+    private static final long CHECKPOINT_NANOS = 600 * SECOND;
+    private static final StateSettings SETTINGS =
+            StateCluster.settings(SECOND / 5).withMaxSeparationNanos(64 * CHECKPOINT_NANOS);
 
     @Test
     @Tag("slow")
@@ -36,7 +38,7 @@ class PurgeTest {
     @ValueSource(ints = {0, 6})
     @Tag("slow")
     void oneMemberTakesOverTheDeletesWhicheverIsAbsent(int absent) {
-        StateCluster cluster = new StateCluster(7, StateCluster.settings(SECOND / 5), 1);
+        StateCluster cluster = new StateCluster(7, SETTINGS, 1);
         cluster.checkInvariants = false;
         cluster.detectionDelayNanos = SECOND / 1_000; // a member that returns tells the others directly
         int keys = 500;
@@ -67,7 +69,7 @@ class PurgeTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void oneMemberPurgesAndNothingRemains(boolean writerRestarts) {
-        StateCluster cluster = new StateCluster(5, StateCluster.settings(SECOND / 5), 1);
+        StateCluster cluster = new StateCluster(5, SETTINGS, 1);
         cluster.checkInvariants = false; // that history knows only the writes that it made
         List<StateKey> keys = List.of(
                 StateKey.shared(Namespaces.lwwMap("x"), "k"),
