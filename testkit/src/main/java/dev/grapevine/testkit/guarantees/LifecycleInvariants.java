@@ -139,29 +139,33 @@ final class LifecycleInvariants {
                     .allMatch(disturbance -> disturbance.cause() == Cause.START);
             if (sync.caller().id() < history.setup().members()
                     && isUndisturbed
+                    && fitsBandwidth(history, sync, history.setup().members())
                     && !history.setup().has(Option.REAL_PROCESSES))
                 checks.require(sync.succeeded(), sync.invokedAt(), sync.caller().toString(), sync::toString);
         }
     }
 
     private static void newcomersBecomeReady(History history, Checks checks) {
-        boolean isSlow = history.setup().has(Option.SLOW_REPLICATION)
-                && (history.setup().has(Option.LARGE_VALUES) || history.setup().has(Option.BURSTS));
         for (Disturbance start : history.disturbances(Cause.START))
             for (Call<Lifecycle.InitialSync> sync : history.calls(Lifecycle.InitialSync.class)) {
                 double seconds = Math.min(
                         sync.endedAt() - sync.invokedAt(), sync.operation().timeout());
                 if (sync.invokedAt() != start.from() || !history.isAlone(start, seconds)) continue;
-                // Under the limit, the transfer takes turns with the source's other replication.
-                long bytes = history.events(LedgerWorkload.Common.class).stream()
-                        .filter(common -> common.instance() == sync.caller())
-                        .mapToLong(common -> common.fact().bytes())
-                        .sum();
-                if (!isSlow
-                        || 2 * bytes / SLOW_BYTES_PER_SECOND < sync.operation().timeout())
+                if (fitsBandwidth(history, sync, 2))
                     checks.require(
                             sync.succeeded(), sync.invokedAt(), sync.caller().toString(), sync::toString);
             }
+    }
+
+    /** Under a bandwidth limit, a transfer takes turns with the source's other replication. */
+    private static boolean fitsBandwidth(History history, Call<Lifecycle.InitialSync> sync, int transfers) {
+        boolean isSlow = history.setup().has(Option.SLOW_REPLICATION)
+                && (history.setup().has(Option.LARGE_VALUES) || history.setup().has(Option.BURSTS));
+        long bytes = history.events(LedgerWorkload.Common.class).stream()
+                .filter(common -> common.instance() == sync.caller())
+                .mapToLong(common -> common.fact().bytes())
+                .sum();
+        return !isSlow || transfers * bytes / SLOW_BYTES_PER_SECOND < sync.operation().timeout();
     }
 
     private static void waitsEnd(History history, Checks checks) {

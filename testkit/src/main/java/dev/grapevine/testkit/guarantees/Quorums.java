@@ -190,9 +190,21 @@ final class Quorums {
                 .map(Instance::name)
                 .collect(Collectors.toCollection(HashSet::new));
         boolean hasEnded = participantsBetween(history, since, at).anyMatch(instance -> instance.endedAt() <= at);
+        if (hasLostQuorum(history, since, at)) lost.addAll(stillFailed(history, at));
         participants(history, at).forEach(instance -> lost.remove(instance.name()));
         lost.addAll(cutOff(history, history.lastHealthy(since), at));
         return hasEnded && lost.size() > tolerated(history, since);
+    }
+
+    /** Voters that have lost their memory cannot know that a member which failed earlier has been replaced. */
+    private static Set<String> stillFailed(History history, double at) {
+        Set<String> names = new HashSet<>();
+        for (Event<MemberWorkload.DeclaredFailed> failed : history.events(MemberWorkload.DeclaredFailed.class))
+            if (failed.at() <= at) names.add(failed.fact().member());
+        for (Event<RingWatch.ForcedLeaves> forced : history.events(RingWatch.ForcedLeaves.class))
+            if (forced.at() <= at) forced.fact().members().forEach(names::remove);
+        names.retainAll(participantsBetween(history, 0, at).map(Instance::name).collect(Collectors.toSet()));
+        return names;
     }
 
     /** Returns the participants that were declared failed while they ran, or started cut off, and so may have no votes. */
