@@ -211,14 +211,16 @@ class GrapevineIT {
                         .isInstanceOf(UncheckedIOException.class)
                         .hasMessageContaining("in use by another node");
             }
+            long second;
             // The machine persists peer addresses at most once a minute, so write one directly.
             try (NodeStore store = new NodeStore(dataDirectory, Duration.ofDays(1))) {
-                assertThat(store.nextGeneration(0)).isEqualTo(first + 1);
+                second = store.nextGeneration(0);
+                assertThat(second).isGreaterThan(first);
                 store.onEvent(new NodeEvent.KnownPeersChanged(List.of(new KnownPeer(a.name(), a.address()))));
             }
             try (Grapevine restarted = local("b").dataDirectory(dataDirectory).start()) {
                 restarted.awaitMembers(2, TIMEOUT);
-                assertThat(member(restarted, "b").generation()).isGreaterThan(first + 1);
+                assertThat(member(restarted, "b").generation()).isGreaterThan(second);
             }
         }
     }

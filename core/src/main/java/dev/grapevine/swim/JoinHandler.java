@@ -103,7 +103,7 @@ final class JoinHandler {
 
     /**
      * Admits a node. It proposes a generation from its clock; if an earlier process with that name had a higher one, it
-     * is assigned the next generation above that.
+     * is assigned a generation above that.
      */
     private void admit(Member joiner, ReturnAddress from) {
         int row = context.table.row(joiner.name());
@@ -121,7 +121,7 @@ final class JoinHandler {
         boolean isStarved = context.health.isShortOfCpu() && context.hasLargeTable();
         boolean isFallback = from.isStream() && !context.handshakes.usesTls() && !isStarved;
         if (needsNewGeneration)
-            admitNow(joiner.withGeneration(Math.min(Member.MAX_GENERATION, existing.generation() + 1)), from);
+            admitNow(joiner.withGeneration(Generations.after(existing.generation(), joiner.generation())), from);
         else if (batches.getOrDefault(Kind.JOINED, Map.of()).containsKey(joiner.name()))
             addToBatch(Kind.JOINED, joiner, context.nowNanos); // an impatient joiner must not bypass its group
         else if (isRetry || isFallback) {

@@ -256,10 +256,14 @@ final class LocalMember {
                 && one.rings().equals(other.rings());
     }
 
+    private long generationAfter(long generation) {
+        return Generations.after(generation, context.epochMillis(context.nowNanos));
+    }
+
     /** Moves to a generation above {@code generation}. */
     void supersede(long generation) {
         if (generation >= context.self.member.generation() && generation < Member.MAX_GENERATION)
-            announce(context.self.member.withGeneration(generation + 1));
+            announce(context.self.member.withGeneration(generationAfter(generation)));
     }
 
     /**
@@ -312,7 +316,7 @@ final class LocalMember {
         if (conflicting != null
                 && context.nowNanos - conflictingSeenNanos
                         > CONFLICT_TIMEOUT_INTERVALS * context.settings.probeIntervalNanos())
-            onAdmitted(conflicting.generation() + 1);
+            onAdmitted(generationAfter(conflicting.generation()));
     }
 
     private long ageMillis() {

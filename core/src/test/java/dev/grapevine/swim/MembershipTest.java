@@ -497,9 +497,11 @@ class MembershipTest {
         List<Effect> refused = handle(new Input.StreamFailed(address(1), pingSequence(sent, 1), CloseReason.REFUSED));
         assertThat(kinds(refused)).as("a firewall may have refused").isEmpty();
         List<Effect> silent = runUntil(now + LAN.maxProbeTimeoutNanos());
-        assertThat(silent).contains(send(30, admission(sameNameProcess(1, 1001), member(0), member(2))));
+        Member admitted = sameNameProcess(1, Generations.after(1000, 500));
+        assertThat(admitted.generation()).isGreaterThan(1000);
+        assertThat(silent).contains(send(30, admission(admitted, member(0), member(2))));
         assertThat(kinds(silent)).containsExactly(Kind.RESTARTED);
-        assertThat(node.member("n1")).isEqualTo(sameNameProcess(1, 1001));
+        assertThat(node.member("n1")).isEqualTo(admitted);
     }
 
     /** TCP delivers a join from before a partition when that heals, possibly long after its sender's refutation. */

@@ -20,6 +20,7 @@ import dev.grapevine.state.StorageRecord;
 import dev.grapevine.store.SimulatedStorage;
 import dev.grapevine.store.StoreKey;
 import dev.grapevine.store.WriteAheadLog;
+import dev.grapevine.swim.Generations;
 import dev.grapevine.swim.KnownPeer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -108,7 +109,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
         byte[] last = metadata.get(GENERATION);
         long next = last == null || last.length < Long.BYTES
                 ? epochMillis
-                : Math.max(epochMillis, ByteBuffer.wrap(last).getLong() + 1);
+                : Math.max(epochMillis, Generations.after(ByteBuffer.wrap(last).getLong(), epochMillis));
         put(GENERATION, ByteBuffer.allocate(Long.BYTES).putLong(next).array());
         try {
             log.flushAndWait();
