@@ -69,7 +69,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         REPLICATION_FAILING(Feature.STATE, "grapevine health --all --addr ADDRESS"),
         /** Writes to the data directory fail, or one has taken 20 s. */
         DISK_FAILING(Feature.DISK, "df -h DIRECTORY"),
-        /** The last call of the {@link BackingStore} has failed, or one has taken 20 s. */
+        /** The last call of the {@link BackingStore} has failed, writes have waited 20 s for it, or it is out of date. */
         BACKING_STORE_FAILING(Feature.STATE, "grapevine health --all --addr ADDRESS"),
         /** A ring gives this node no keys, because it is starting or has lost its quorum; or requests find no owner. */
         RING_UNAVAILABLE(Feature.RINGS, "grapevine rings --addr ADDRESS"),

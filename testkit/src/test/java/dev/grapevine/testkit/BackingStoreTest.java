@@ -12,11 +12,13 @@ import dev.grapevine.BackingStore;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.WriteResult;
 import dev.grapevine.runtime.ExtensionHost;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +38,7 @@ class BackingStoreTest {
     private final Map<String, BackingStore.Row> rows = new TreeMap<>();
     private final Set<Integer> cutOff = new HashSet<>(); // from the store
     private boolean hangs;
+    private Duration latency = Duration.ZERO;
     private int loads;
     private int saves;
 
@@ -51,6 +54,7 @@ class BackingStoreTest {
                 cluster.runFor(ofSeconds(1));
                 if (Thread.interrupted()) throw new InterruptedException();
             }
+            if (latency.isPositive()) cluster.runFor(latency);
             if (cutOff.contains(node)) throw new IOException("connection refused");
         }
 
@@ -88,6 +92,7 @@ class BackingStoreTest {
     @AfterEach
     void close() {
         hangs = false;
+        latency = Duration.ZERO;
         cluster.close();
     }
 
@@ -296,6 +301,56 @@ class BackingStoreTest {
         hangs = false;
         cluster.await(cluster.node(0).state().flush());
         assertThat(rows).containsKey("k");
+    }
+
+    private boolean isReported() {
+        return cluster.up().stream().anyMatch(node -> node.health().has(NodeHealth.Kind.BACKING_STORE_FAILING));
+    }
+
+    @Test
+    void aStoreThatIsTooSlowForAFlushShowsInHealth() {
+        latency = ofSeconds(1);
+        for (int i = 0; i < 40; i++) flags(0).put("k" + i, "1");
+        cluster.eventually("it is reported", ofSeconds(25), this::isReported);
+        cluster.eventually("it has caught up", ofSeconds(30), () -> !isReported());
+    }
+
+    @Test
+    void aWriteAfterAColdStartWinsAgainstADeleteWhoseClockWasAhead() {
+        cluster.simulation().setWallOffset(cluster.host(0), ofHours(2).toMillis());
+        flags(0).put("k", "1");
+        flags(0).remove("k");
+        cluster.await(cluster.node(0).state().flush());
+        cluster.simulation().setWallOffset(cluster.host(0), 0);
+        crashAll();
+        assertAColdStartHas(Map.of());
+
+        flags(1).put("k", "2");
+        cluster.await(cluster.node(1).state().flush());
+        crashAll();
+        assertAColdStartHas(Map.of("k", "2"));
+    }
+
+    @Test
+    void anOldBackupOfTheTableRevivesNoKeyWhoseDeleteIsForgotten() {
+        cluster.settings(index -> member(index).maxSeparation(ofSeconds(60)));
+        awaitReady();
+        replicate(flags(0).putAll(Map.of("kept", "1", "revoked", "1")));
+        cluster.await(cluster.node(0).state().flush());
+        Map<String, BackingStore.Row> backup = Map.copyOf(rows);
+        flags(0).remove("revoked");
+        cluster.runFor(ofMinutes(2));
+
+        rows.putAll(backup);
+        cluster.restart(2);
+        cluster.runFor(ofMinutes(1));
+        assertThat(flags(2).keys()).containsExactly("kept");
+        assertThat(isReported()).isTrue();
+
+        flags(1).remove("revoked");
+        cluster.eventually("the report ends", ofSeconds(35), () -> !isReported());
+        crashAll();
+        assertAColdStartHas(Map.of("kept", "1"));
     }
 
     @Test

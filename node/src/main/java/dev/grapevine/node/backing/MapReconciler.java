@@ -27,8 +27,20 @@ import java.util.TreeMap;
 record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, long retentionMillis) {
     private static final int BATCH_ROWS = 500;
 
-    /** Adds the keys in which the store is behind to the unsaved rows, and returns the rows in which it is ahead. */
-    List<Row> compare(String map, List<Row> rows) {
+    /**
+     * @param ahead the rows that are newer than what the replica has
+     * @param outdated the keys that the cluster has loaded or written once, and has deleted too long ago to remember that
+     */
+    record Differences(List<Row> ahead, List<String> outdated) {}
+
+    /**
+     * Adds the keys in which the store is behind to the unsaved rows, and returns the other differences.
+     *
+     * @param reconciledTimestamp see {@link ReconciliationTurns#lastTimestamp}
+     */
+    Differences compare(String map, List<Row> rows, long reconciledTimestamp) {
+        long nowMillis = replica.driver().epochMillis();
+        long forgottenMillis = nowMillis - replica.machine().maxSeparationMillis(nowMillis);
         String namespace = Namespaces.lwwMap(map);
         Map<StateKey, Sibling> own = new TreeMap<>();
         Namespaces.forEachEntry(replica.store(), namespace, (key, entry) -> {
@@ -40,14 +52,24 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
             StateKey key = StateKey.shared(namespace, row.key());
             Sibling latest = own.remove(key);
             if (latest == null) {
-                if (isLive(row)) unknown.add(row);
+                // A delete is needed too, so that the next write of its key gets a higher timestamp whatever the clocks.
+                if (isLive(row) || millisOf(row) > forgottenMillis) unknown.add(row);
             } else if (latest.timestamp() < row.timestamp()) ahead.add(row);
             else if (latest.timestamp() > row.timestamp() || winsTie(latest, row))
                 unsaved.add(key, UnsavedRows.rowOf(key, latest));
         }
         own.forEach((key, latest) -> unsaved.add(key, UnsavedRows.rowOf(key, latest)));
-        for (List<Row> batch : batches(unknown)) sortOutDeleted(namespace, batch, ahead);
-        return ahead;
+        List<String> outdated = new ArrayList<>();
+        for (List<Row> batch : batches(unknown))
+            for (Row row : withoutDeleted(namespace, batch)) {
+                if (millisOf(row) <= forgottenMillis && row.timestamp() < reconciledTimestamp) outdated.add(row.key());
+                else ahead.add(row);
+            }
+        return new Differences(ahead, outdated);
+    }
+
+    private static long millisOf(Row row) {
+        return row.timestamp() >>> 16;
     }
 
     /** Two writers can draw the same timestamp. The cluster has chosen one of them, and the store follows. */
@@ -58,7 +80,7 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
     }
 
     /** A key that the replica lacks may be one whose delete never reached the store. */
-    private void sortOutDeleted(String namespace, List<Row> rows, List<Row> ahead) {
+    private List<Row> withoutDeleted(String namespace, List<Row> rows) {
         StateStore entries = replica.store();
         List<Long> deleted = replica.driver()
                 .read(() -> rows.stream()
@@ -70,11 +92,14 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
                                     : 0;
                         })
                         .toList());
+        List<Row> remaining = new ArrayList<>();
         for (int i = 0; i < rows.size(); i++) {
             Row row = rows.get(i);
-            if (deleted.get(i) == 0) ahead.add(row);
-            else unsaved.add(StateKey.shared(namespace, row.key()), new Row(row.key(), null, deleted.get(i), 0));
+            if (deleted.get(i) == 0) remaining.add(row);
+            else if (isLive(row))
+                unsaved.add(StateKey.shared(namespace, row.key()), new Row(row.key(), null, deleted.get(i), 0));
         }
+        return remaining;
     }
 
     /** Writes rows to the replica, with their timestamps. */
@@ -102,7 +127,7 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
     void purge(String map, List<Row> rows) throws Exception {
         long beforeMillis = replica.driver().epochMillis() - retentionMillis;
         for (Row row : rows) {
-            long endMillis = row.value() == null ? row.timestamp() >>> 16 : row.deadlineMillis();
+            long endMillis = row.value() == null ? millisOf(row) : row.deadlineMillis();
             if (endMillis == 0 || endMillis >= beforeMillis) continue;
             Entry entry = replica.store().get(StateKey.shared(Namespaces.lwwMap(map), row.key()));
             if (entry == null || entry.isTombstone()) store.remove(map, row);

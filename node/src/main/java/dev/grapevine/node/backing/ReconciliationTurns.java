@@ -35,13 +35,18 @@ final class ReconciliationTurns {
 
     /** Counts a second, and returns whether it is this node's turn. */
     synchronized boolean onSecond() {
-        Entry entry = replica.machine().store().get(key);
-        long timestamp = entry == null || !entry.hasValue() ? 0 : entry.latest().timestamp();
+        long timestamp = lastTimestamp();
         seconds = timestamp == seenTimestamp ? seconds + 1 : 0;
         seenTimestamp = timestamp;
         if (seconds < (lastMember().equals(replica.owner()) ? INTERVAL_SECONDS : waitSeconds)) return false;
         seconds = 0;
         return true;
+    }
+
+    /** Returns when the cluster last had all that the store had, as an LWW timestamp; 0 for never. */
+    long lastTimestamp() {
+        Entry entry = replica.machine().store().get(key);
+        return entry == null || !entry.hasValue() ? 0 : entry.latest().timestamp();
     }
 
     /** Returns who has had the last turn; empty if nobody is known to. */

@@ -41,6 +41,7 @@ public final class StoredMaps implements NodeHealth.Check {
     public static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int RETRY_SECONDS = 3;
+    private static final int SLOW_PASS_SECONDS = 20; // as for a disk, and before a flush times out
     private static final int MAX_UNSAVED_ROWS = 100_000; // only deletes could outgrow the replica
 
     private final Replica replica;
@@ -56,6 +57,8 @@ public final class StoredMaps implements NodeHealth.Check {
     private volatile boolean isLoaded;
     private volatile boolean isLeaving;
     private volatile @Nullable String failure;
+    private volatile List<String> outdated = List.of(); // as map/key
+    private volatile int passSeconds; // written under this lock
 
     // Guarded by this. A pass does what was asked before it began.
     private final List<Wait> waits = new ArrayList<>();
@@ -64,6 +67,7 @@ public final class StoredMaps implements NodeHealth.Check {
     private boolean hasWork;
     private boolean mustReconcile = true;
     private int retrySeconds;
+    private int outdatedSeconds;
 
     /** @param afterPass the last pass that is too early to end it; -1 for a wait until the maps are loaded */
     private record Wait(long afterPass, CompletableFuture<Void> future) {}
@@ -124,6 +128,9 @@ public final class StoredMaps implements NodeHealth.Check {
         boolean isTurn = isLoaded && turns.onSecond();
         synchronized (this) {
             if (retrySeconds > 0) retrySeconds--;
+            passSeconds = isRunning ? passSeconds + 1 : 0;
+            // The turns may go to others, but what this node reports must stay true.
+            if (!outdated.isEmpty() && ++outdatedSeconds % ReconciliationTurns.INTERVAL_SECONDS == 0) request(true);
             if (isTurn || failure != null || mustReconcile && hasSynced.getAsBoolean()) request(isTurn);
         }
     }
@@ -234,6 +241,7 @@ public final class StoredMaps implements NodeHealth.Check {
 
     private synchronized long beginPass() {
         hasWork = false;
+        passSeconds = 0;
         return ++passes;
     }
 
@@ -276,15 +284,20 @@ public final class StoredMaps implements NodeHealth.Check {
     }
 
     private void reconcile(Map<String, List<Row>> rowsByMap) throws Exception {
+        List<String> found = new ArrayList<>();
         for (String map : maps) {
+            long reconciledTimestamp = turns.lastTimestamp();
             List<Row> rows = store.load(map);
             rowsByMap.put(map, rows);
-            List<Row> ahead = reconciler.compare(map, rows);
+            MapReconciler.Differences differences = reconciler.compare(map, rows, reconciledTimestamp);
+            for (String key : differences.outdated()) found.add(map + "/" + key);
+            List<Row> ahead = differences.ahead();
             if (isLeaving) continue;
             if (!ahead.isEmpty() && replica.machine().quotas().hasOverflowed())
                 throw new IllegalStateException("the replicated state does not fit this node's heap");
             reconciler.load(map, ahead);
         }
+        outdated = found;
         if (!isLeaving) onLoaded();
     }
 
@@ -299,11 +312,15 @@ public final class StoredMaps implements NodeHealth.Check {
 
     @Override
     public List<NodeHealth.Reason> reasons() {
-        if (failure == null && !store.hangs()) return List.of();
-        String consequence = isLoaded ? "a stop of all members may lose recent writes" : "this node is not ready";
-        return List.of(new NodeHealth.Reason(
-                NodeHealth.Kind.BACKING_STORE_FAILING,
-                maps,
-                store + " fails (" + problem() + "), so " + consequence + ": repair it, and keep a member running"));
+        List<String> rows = outdated;
+        String message;
+        if (failure != null || store.hangs() || passSeconds >= SLOW_PASS_SECONDS) {
+            String consequence = isLoaded ? "a stop of all members may lose recent writes" : "this node is not ready";
+            message = " fails (" + problem() + "), so " + consequence + ": repair it, and keep a member running";
+        } else if (!rows.isEmpty()) {
+            message = " is out of date: it has " + rows.size() + " keys that were deleted more than maxSeparation ago, such as "
+                    + rows.getFirst() + ". They come back after a stop of all members: remove or put them again";
+        } else return List.of();
+        return List.of(new NodeHealth.Reason(NodeHealth.Kind.BACKING_STORE_FAILING, maps, store + message));
     }
 }
