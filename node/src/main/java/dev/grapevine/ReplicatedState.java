@@ -90,7 +90,7 @@ public interface ReplicatedState {
     }
 
     /**
-     * Fsyncs all writes whose futures have completed to the {@link Grapevine.Builder#dataDirectory data directory}, and saves
+     * Fsyncs all writes that were made before this call, unless they are rejected, to the {@link Grapevine.Builder#dataDirectory data directory}, and saves
      * them to the {@linkplain Grapevine.Builder#backingStore backing store} if their map has one.
      *
      * @param timeout after which the future fails with a {@link ClusterTimeoutException} that names this node, or says why

@@ -52,6 +52,8 @@ public interface StateBackup {
      * as it was at some moment during the call.
      *
      * @return the number of keys
+     * @throws RejectedException as {@code CONFLICT}, after it has written what this node has, if the replica is not {@linkplain
+     *     NodeHealth#isCurrent current}. Such an export must not replace a good one
      */
     long exportTo(OutputStream out, String... collections) throws IOException;
 
@@ -60,7 +62,8 @@ public interface StateBackup {
      * nothing, and sets a counter to its value in the input, so it can be repeated.
      *
      * @return completes when all live members have the keys. Fails as {@code LIMIT_EXCEEDED} or {@code TOO_LARGE}, with the
-     *     line and before anything is written, if they do not fit; and as {@code CONFLICT} during another import on this node
+     *     line and before anything is written, if they do not fit; and as {@code CONFLICT} during another import on this node,
+     *     or if its replica is not {@linkplain NodeHealth#isCurrent current}
      * @throws IllegalArgumentException if the input is malformed or truncated; the message names the line
      */
     CompletableFuture<Imported> importFrom(InputStream in, Existing existing) throws IOException;
@@ -68,12 +71,12 @@ public interface StateBackup {
     /** Lists what this node has set aside. Health reports {@code STATE_SET_ASIDE} until the list is empty. */
     List<SetAside> setAside();
 
-    /** Like {@link #exportTo}, for what this node has set aside. */
+    /** Like {@link #exportTo}, for what this node has set aside. The replica need not be current. */
     long exportSetAsideTo(OutputStream out, String... collections) throws IOException;
 
     /**
      * Like {@link #importFrom}, for what this node has set aside, which it then discards. Keys that the cluster has deleted come
-     * back. Without a list of collections, Grapevine's own are only discarded.
+     * back. A counter for which the cluster's value is kept stays set aside. Without a list of collections, Grapevine's own are only discarded.
      */
     CompletableFuture<Imported> importSetAside(Existing existing, String... collections);
 

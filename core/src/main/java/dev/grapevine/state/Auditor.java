@@ -91,7 +91,7 @@ final class Auditor {
     }
 
     /** A replica that has applied a delete which it has not completed lacks a value for no reason that it could name. */
-    private boolean mayVote() {
+    boolean mayVote() {
         return !limit.hasOverflowed() && store.logs.all().stream().allMatch(log -> log.collected <= log.complete);
     }
 

@@ -242,7 +242,7 @@ final class HistoryGuard {
             if (checkpoints.horizon().wallMillis() == 0 && context.store.logs.hasShared())
                 checkpoints.setHorizon(new Horizon(0, 0, Math.max(1, context.clock.wallMillis())));
             if (context.store.visible.usage.collectionCount() > 0
-                    && !context.isJoining
+                    && !context.node().isAwaitingSeeds()
                     && context.view.selfIndex() == 0
                     && context.view.size()
                             >= Math.max(

@@ -107,7 +107,7 @@ final class Verifier implements Auditor.Listener {
         if (!run.unanswered.isEmpty()) {
             sliceId = sliceId % Integer.MAX_VALUE + 1;
             send(run);
-        } else if (auditor.isIdle()) {
+        } else if (auditor.isIdle() && auditor.mayVote()) {
             run.isFinished = true;
             if (!run.requester.equals(context.node().self().address())) report(run);
         }

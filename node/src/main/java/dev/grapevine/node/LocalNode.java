@@ -190,7 +190,7 @@ final class LocalNode implements Grapevine {
                         members,
                         rpc,
                         router.health()::hasSynced);
-        LocalStateBackup backup = new LocalStateBackup(replica, setAside, this::initialSync);
+        LocalStateBackup backup = new LocalStateBackup(replica, setAside, this::initialSync, this::isCurrent);
         state = new LocalReplicatedState(
                 replica, store, storedMaps == null ? null : storedMaps::flush, backup, decodingFailures);
         PublishBuffer published =
@@ -287,6 +287,10 @@ final class LocalNode implements Grapevine {
         router.onStateChanged(maps::onChanged);
         driver.closed().thenRun(maps::onClosed);
         maps.start();
+    }
+
+    private boolean isCurrent() {
+        return health.hasSynced() && health.health().isCurrent();
     }
 
     private CompletableFuture<List<String>> saveMaps() {

@@ -16,9 +16,12 @@ import dev.grapevine.ORSet;
 import dev.grapevine.PNCounter;
 import dev.grapevine.StateBackup;
 import dev.grapevine.WriteResult;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -164,22 +167,82 @@ class SeparationTest {
     }
 
     @Test
-    void podsWhoseSeedsHaveTheVolumesMayStartFirstAfterAFullStop() {
-        try (SimulatedCluster site = SimulatedCluster.of(5, 1)) {
-            site.settings(i -> i < 3
+    void podsThatStillWaitForTheirSeedsFoundNoInstallation() {
+        try (SimulatedCluster site = SimulatedCluster.of(3, 1)) {
+            site.settings(i -> i == 0
                     ? Grapevine.builder("n" + i).dataDirectory(directory.resolve("n" + i)).fsyncInterval(ofHours(1))
-                    : Grapevine.builder("pod-" + starts++));
-            site.awaitJoined(); // the first three nodes are the seeds
-            site.node(3).state().counter("orders").add(5);
+                    : Grapevine.builder("pod-" + starts++).coldStartTimeout(ofHours(1)));
+            site.awaitJoined();
+            site.node(1).state().counter("orders").add(5);
             site.runFor(ofSeconds(5));
             site.await(site.node(0).state().flush());
-            for (int node = 0; node < 5; node++) site.crash(node);
+            for (int node = 0; node < 3; node++) site.crash(node);
 
-            for (int node = 3; node < 5; node++) site.start(node).state().counter("orders").add(1);
+            for (int node = 1; node < 3; node++) site.start(node).state().counter("orders").add(1);
             site.runFor(ofMinutes(3));
             site.start(0);
             site.runFor(ofMinutes(1));
             for (Grapevine node : site.up()) assertThat(node.state().counter("orders").value()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void oneMemberThatHasGivenUpOnItsSeedsIsAnInstallationToo() {
+        try (SimulatedCluster site = SimulatedCluster.of(2, 1)) {
+            site.settings(i -> i == 0
+                    ? Grapevine.builder("n0").dataDirectory(directory).fsyncInterval(ofHours(1))
+                    : Grapevine.builder("pod-" + starts++));
+            site.awaitJoined();
+            site.node(0).state().counter("orders").add(5);
+            site.runFor(ofSeconds(5));
+            site.await(site.node(0).state().flush());
+            for (int node = 0; node < 2; node++) site.crash(node);
+
+            site.await(site.start(1).initialSync());
+            site.node(1).state().counter("orders").add(5); // as an import does
+            site.runFor(ofSeconds(5));
+            site.start(0);
+            site.runFor(ofMinutes(1));
+            for (Grapevine node : site.up()) assertThat(node.state().counter("orders").value()).isEqualTo(5);
+            assertThat(site.node(0).health().has(NodeHealth.Kind.STATE_SET_ASIDE)).isTrue();
+
+            site.node(0).state().counter("orders").add(1);
+            StateBackup backup = site.node(0).state().backup();
+            assertThat(site.await(backup.importSetAside(StateBackup.Existing.KEEP)).kept()).isOne();
+            assertThat(backup.setAside()).as("the counter that was not imported").hasSize(1);
+        }
+    }
+
+    @Test
+    void aFlushIncludesTheFirstWriteOfAProcessThoughThatHasToWait() {
+        start(SEPARATION);
+        cluster.restart(2);
+        CompletableFuture<WriteResult> write = map(2).put("first", "");
+        assertThat(write).isNotDone();
+        CompletableFuture<Boolean> wasApplied = cluster.node(2).state().flush().thenApply(done -> write.isDone());
+        cluster.await(wasApplied);
+        assertThat(wasApplied).isCompletedWithValue(true);
+    }
+
+    @Test
+    void aVolumeThatIsRestoredFromASnapshotDoesNotReuseAGeneration() throws IOException {
+        start(SEPARATION);
+        stop(2, 3, 4, 5);
+        cluster.simulation().setWallOffset(cluster.host(2), ofHours(2).toMillis());
+        cluster.await(cluster.start(2).initialSync());
+        stop(2);
+        cluster.simulation().setWallOffset(cluster.host(2), 0);
+        Path log = directory.resolve("n2/entries/log");
+        byte[] snapshot = Files.readAllBytes(log);
+
+        for (String key : List.of("before", "after")) {
+            Files.write(log, snapshot);
+            cluster.start(2);
+            map(2).put(key, "the restore");
+            cluster.runFor(ofSeconds(15));
+            for (int node = 0; node < 3; node++) assertThat(map(node).keys()).contains("before", key);
+            cluster.crash(2);
+            cluster.runFor(ofSeconds(30));
         }
     }
 
@@ -292,6 +355,7 @@ class SeparationTest {
 
         assertThat(nodesThatSetAside()).isNotEmpty().doesNotContain(5);
         assertThat(map(5).keys()).hasSize(36);
+        assertThat(cluster.await(cluster.node(5).state().verify(ofSeconds(5))).unverified()).contains("n0", "n1");
     }
 
     @Test

@@ -136,6 +136,19 @@ class StateBackupTest {
     }
 
     @Test
+    void aMemberThatHasStartedCutOffNeitherImportsNorVouchesForItsExport() throws IOException {
+        importText(0, file("counter orders 100"), Existing.KEEP);
+        Fault partition = cluster.partition(1);
+        cluster.restart(1);
+        assertThatThrownBy(() -> export(1)).hasMessageContaining("is not current");
+        assertThatThrownBy(() -> importText(1, file("counter orders 100"), Existing.KEEP))
+                .hasMessageContaining("is not current");
+        partition.heal();
+        cluster.runFor(ofMinutes(1));
+        assertThat(export(1)).isEqualTo(file("counter orders 100"));
+    }
+
+    @Test
     void twoImportsAtOnceDoNotCountTwice() throws IOException {
         for (int i = 0; i < 2; i++)
             state(0).backup()

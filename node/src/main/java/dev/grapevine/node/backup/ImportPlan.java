@@ -15,10 +15,13 @@ import dev.grapevine.state.VersionVector;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** The items that an import has to write, checked against the replica and the quotas. It has written nothing yet. */
 public final class ImportPlan {
@@ -26,8 +29,9 @@ public final class ImportPlan {
     private static final long DEADLINE_TOLERANCE_MILLIS = 1_000;
 
     final List<Item> items = new ArrayList<>();
+    final Set<StateKey> keptCounters = new HashSet<>();
     final long importsBefore;
-    final Runnable onReplicated;
+    final Consumer<ImportPlan> onReplicated;
     private final SortedSet<StateKey> collections = new TreeSet<>();
     private long added;
     private long overwritten;
@@ -41,7 +45,7 @@ public final class ImportPlan {
             StateBackup.Existing existing,
             Replica replica,
             long importsBefore,
-            Runnable onReplicated) {
+            Consumer<ImportPlan> onReplicated) {
         this.importsBefore = importsBefore;
         this.onReplicated = onReplicated;
         StateStore store = replica.store();
@@ -52,8 +56,10 @@ public final class ImportPlan {
             Item current = Item.read(store, item.key());
             if (item.contents().isEmpty()) expired++;
             else if (isSame(item, current)) unchanged++;
-            else if (!current.contents().isEmpty() && existing == StateBackup.Existing.KEEP) kept++;
-            else {
+            else if (!current.contents().isEmpty() && existing == StateBackup.Existing.KEEP) {
+                kept++;
+                if (Namespaces.isCounter(item.key().namespace())) keptCounters.add(Item.collectionOf(item.key()));
+            } else {
                 check(item, updates(item, store, nowMillis), forecast);
                 items.add(item);
                 collections.add(Item.collectionOf(item.key()));

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** Carries out imports, one at a time: two would both add what a counter lacks. Thread-safe. */
 final class Importer {
@@ -27,7 +28,7 @@ final class Importer {
         this.replica = replica;
     }
 
-    ImportPlan plan(List<Item> items, StateBackup.Existing existing, Runnable onReplicated) {
+    ImportPlan plan(List<Item> items, StateBackup.Existing existing, Consumer<ImportPlan> onReplicated) {
         return new ImportPlan(items, existing, replica, imports(), onReplicated);
     }
 
@@ -50,7 +51,7 @@ final class Importer {
                 .thenCompose(done -> driver.command(wait))
                 .thenApply(result -> {
                     Waits.throwIfTimedOut(result, "the replication of the import", timeout);
-                    plan.onReplicated.run();
+                    plan.onReplicated.accept(plan);
                     return plan.outcome();
                 });
     }

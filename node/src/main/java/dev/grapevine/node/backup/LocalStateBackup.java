@@ -2,7 +2,9 @@ package dev.grapevine.node.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.grapevine.RejectedException;
 import dev.grapevine.StateBackup;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.state.StateCommand;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -23,10 +26,12 @@ public final class LocalStateBackup implements StateBackup {
     private final Replica replica;
     private final SetAsideState setAside;
     private final Function<Duration, CompletableFuture<Void>> initialSync;
+    private final BooleanSupplier isCurrent;
     private final Importer importer;
 
     public LocalStateBackup(
-            Replica replica, SetAsideState setAside, Function<Duration, CompletableFuture<Void>> initialSync) {
+            Replica replica, SetAsideState setAside, Function<Duration, CompletableFuture<Void>> initialSync, BooleanSupplier isCurrent) {
+        this.isCurrent = isCurrent;
         this.replica = replica;
         this.setAside = setAside;
         this.initialSync = initialSync;
@@ -35,7 +40,20 @@ public final class LocalStateBackup implements StateBackup {
 
     @Override
     public long exportTo(OutputStream out, String... collections) throws IOException {
-        return write(from -> exportPage(List.of(collections), from), out);
+        boolean wasCurrent = isCurrent();
+        long keys = write(from -> exportPage(List.of(collections), from), out);
+        if (!wasCurrent) throw notCurrent("the export may be incomplete: make it on another member");
+        return keys;
+    }
+
+    /** Returns whether the replica has been synced, and does not lag. */
+    public boolean isCurrent() {
+        return isCurrent.getAsBoolean();
+    }
+
+    private RejectedException notCurrent(String consequence) {
+        return new RejectedException(
+                RejectionReason.CONFLICT, "the replica of " + replica.owner() + " is not current, so " + consequence);
     }
 
     @Override
@@ -82,7 +100,10 @@ public final class LocalStateBackup implements StateBackup {
     }
 
     private CompletableFuture<Imported> run(Supplier<ImportPlan> planner) {
-        return catchUp(TIMEOUT).thenCompose(done -> apply(planner.get(), TIMEOUT));
+        return catchUp(TIMEOUT).thenCompose(done -> {
+            if (isCurrent()) return apply(planner.get(), TIMEOUT);
+            throw notCurrent("others may have newer values: try again, or use 'grapevine state import --force'");
+        });
     }
 
     /** Must precede a plan: a replica that lags would overwrite keys that exist, and add to a counter what it has already. */
@@ -93,14 +114,20 @@ public final class LocalStateBackup implements StateBackup {
     /** Checks a text, and returns what plans its import. */
     public Supplier<ImportPlan> read(InputStream in, Existing existing) throws IOException {
         List<Item> items = ExportParser.parse(in, replica.machine().quotas().limitBytes(), nowMillis());
-        return () -> importer.plan(items, existing, () -> {});
+        return () -> importer.plan(items, existing, plan -> {});
     }
 
     /** Like {@link #read}, for what is set aside now. */
     public Supplier<ImportPlan> readSetAside(List<String> collections, Existing existing) {
         SetAsideSource source = setAside.snapshot();
         List<Item> items = source.latestItems(collections);
-        return () -> importer.plan(items, existing, () -> discard(source.partsOf(collections)));
+        // Neither value of a counter includes the other, so only the operator can give one up.
+        return () -> importer.plan(
+                items,
+                existing,
+                plan -> discard(source.partsOf(collections).stream()
+                        .filter(part -> !plan.keptCounters.contains(part.collection()))
+                        .toList()));
     }
 
     /** Like {@link #read}, for one value. That of a set is its element. */
@@ -110,7 +137,7 @@ public final class LocalStateBackup implements StateBackup {
             throw new IllegalArgumentException("the time to live must be positive and at most 1000 years");
         long deadlineMillis = timeToLiveMillis == 0 ? 0 : nowMillis() + timeToLiveMillis;
         Item item = ExportParser.item(ExportParser.typeNamed(type), collection, key, value, deadlineMillis, 0);
-        return () -> importer.plan(List.of(item), Existing.OVERWRITE, () -> {});
+        return () -> importer.plan(List.of(item), Existing.OVERWRITE, plan -> {});
     }
 
     /** @param timeout of the wait for the other members, once all is written */

@@ -96,7 +96,7 @@ public final class LocalManagement {
         // Escapes can double the size of a value.
         Uploads uploads =
                 new Uploads(replica.driver(), 2 * replica.machine().settings().maxBytes());
-        imports = new StateImports(memberList, health, backup, state, uploads);
+        imports = new StateImports(memberList, backup, state, uploads);
         topics = new TopicReports(memberList, replica.listeners(), published, peers);
         groups = new CoordinationReports(memberList, extensions, peers);
         ownKeys = new KeyRotation(memberList, keyring, machine.settings(), keyringFile);

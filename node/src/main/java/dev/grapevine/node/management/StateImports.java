@@ -9,7 +9,6 @@ import dev.grapevine.management.SetAsideReport;
 import dev.grapevine.node.backup.ExportPage;
 import dev.grapevine.node.backup.ImportPlan;
 import dev.grapevine.node.backup.LocalStateBackup;
-import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.state.CollectionType;
 import dev.grapevine.state.Namespaces;
@@ -28,7 +27,7 @@ import java.util.function.Supplier;
 
 /** Plans an operator's imports and puts, and what becomes of the state that was set aside. */
 record StateImports(
-        MemberList memberList, HealthMonitor health, LocalStateBackup backup, StateReports reports, Uploads uploads) {
+        MemberList memberList, LocalStateBackup backup, StateReports reports, Uploads uploads) {
     // Together they are less than the time for which a tool waits.
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration TIMEOUT = Duration.ofSeconds(12);
@@ -38,7 +37,7 @@ record StateImports(
                 ? backup.exportSetAsidePage(request.collections(), request.from())
                 : backup.exportPage(request.collections(), request.from());
         boolean isCurrent =
-                request.ofSetAside() || health.hasSynced() && health.health().isCurrent();
+                request.ofSetAside() || backup.isCurrent();
         return new ExportReport(memberList.self(), isCurrent, page.text(), page.keys(), page.next());
     }
 
@@ -128,7 +127,7 @@ record StateImports(
         boolean hasCaughtUp = backup.catchUp(CATCH_UP_TIMEOUT)
                 .handle((done, error) -> error == null)
                 .join();
-        if (!hasCaughtUp || !health.health().isCurrent())
+        if (!hasCaughtUp || !backup.isCurrent())
             risks.add("the replica of " + memberList.self() + " is not current, so others may have newer values");
         ImportPlan plan;
         try {

@@ -114,7 +114,7 @@ public record LocalReplicatedState(
     public CompletableFuture<Void> flush(Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
         if (flushStoredMaps == null) return flushLog(timeout);
-        CompletableFuture<Void> saved = replica.afterAcceptedWrites(() -> flushStoredMaps.apply(timeoutNanos));
+        CompletableFuture<Void> saved = replica.afterAllWrites(() -> flushStoredMaps.apply(timeoutNanos));
         return store == null ? saved : flushLog(timeout).thenCompose(done -> saved);
     }
 
@@ -124,7 +124,7 @@ public record LocalReplicatedState(
             return replica.driver()
                     .failed(new RejectedException(
                             RejectionReason.UNSUPPORTED, "cannot flush: " + replica.owner() + " has no dataDirectory"));
-        CompletableFuture<Void> flushed = replica.afterAcceptedWrites(() -> replica.driver()
+        CompletableFuture<Void> flushed = replica.afterAllWrites(() -> replica.driver()
                 .adopt(store.flush().exceptionally(error -> {
                     throw flushFailure(error);
                 })));

@@ -146,6 +146,15 @@ public record Replica(
         return total.applyAsLong(List.of());
     }
 
+    /** Like {@link #afterAcceptedWrites}, also for writes that wait, which may take as long as flow control does. */
+    <T> CompletableFuture<T> afterAllWrites(Supplier<CompletableFuture<T>> action) {
+        CompletableFuture<?> waiting = writes.afterWaitingWrites();
+        if (waiting.isDone()) return afterAcceptedWrites(action);
+        CompletableFuture<Boolean> applied = driver.promise();
+        waiting.thenRunAsync(() -> applied.complete(true), driver.executor());
+        return applied.thenCompose(done -> afterAcceptedWrites(action));
+    }
+
     /** Starts an action once the writes that were accepted so far are applied. */
     public <T> CompletableFuture<T> afterAcceptedWrites(Supplier<CompletableFuture<T>> action) {
         List<AcceptedWrites> batches = writes.unapplied();

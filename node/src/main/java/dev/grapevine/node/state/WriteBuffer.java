@@ -38,6 +38,8 @@ public final class WriteBuffer {
         @Nullable
         WaitingWrites open; // not taken yet
 
+        CompletableFuture<?> last = CompletableFuture.completedFuture(true); // done when the newest batch is
+
         void add(long more) {
             long sum = bytes + more; // under the lock of the buffer
             bytes = sum;
@@ -145,7 +147,9 @@ public final class WriteBuffer {
         queue.open = batch;
         CompletableFuture<WriteResult> result = batch.add(update);
         long startNanos = meters.start();
-        driver.commandLazily(() -> take(queue, batch)).whenComplete((outcome, error) -> {
+        CompletableFuture<Object> command = driver.commandLazily(() -> take(queue, batch));
+        queue.last = command; // and not the next stage, which runs the callers' code
+        command.whenComplete((outcome, error) -> {
             synchronized (this) {
                 take(queue, batch); // a closed driver has not
                 queue.add(-batch.bytes());
@@ -160,6 +164,11 @@ public final class WriteBuffer {
     private synchronized StateCommand take(Queue queue, WaitingWrites batch) {
         if (batch.equals(queue.open)) queue.open = null;
         return batch.command();
+    }
+
+    /** Completes when the machine has applied or rejected the writes that wait now. */
+    synchronized CompletableFuture<?> afterWaitingWrites() {
+        return CompletableFuture.allOf(data.last, control.last).exceptionally(error -> null);
     }
 
     /** Leaves all further writes to the machine, which is about to drain or stop. */
