@@ -101,12 +101,22 @@ final class RingInvariants {
                 checks.require(
                         grows
                                 || Quorums.excusesTwoOwners(history, checks, later.from)
+                                || wasSecondOwner(history, checks, earlier, later, tenures.subList(0, i))
                                 || Quorums.excusesLowerToken(history, checks, earlier.from, later.from),
                         later.from,
                         later.resource,
                         () -> later.owner + " gets " + later.resource + " with the token " + later.token + ", after "
                                 + earlier.owner + " had " + earlier.token);
             }
+    }
+
+    /** An owner may regain its token after the second ring, which rightly ran beside its own, has ended. */
+    private static boolean wasSecondOwner(
+            History history, Checks checks, Tenure earlier, Tenure later, List<Tenure> before) {
+        return before.stream()
+                        .anyMatch(first ->
+                                first.owner == later.owner && first.token <= later.token && first.covers(earlier.from))
+                && Quorums.excusesTwoOwners(history, checks, earlier.from);
     }
 
     private static void tokenMeansLease(History history, Checks checks) {
