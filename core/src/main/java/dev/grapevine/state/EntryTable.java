@@ -8,6 +8,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ final class EntryTable {
     Interner interner = Interner.NONE; // for the rows
 
     private final long hashSecret;
+    private final ToIntFunction<StateKey> partitionHash = this::partitionHash;
     private final RowTable<StateKey, Partition> partitions = new RowTable<>() {
         @Override
         boolean hasKey(Partition partition, StateKey key) {
@@ -92,7 +94,7 @@ final class EntryTable {
 
     /** Returns the entry of a key; {@link Entry#ABSENT} if there is none. */
     Entry get(StateKey key) {
-        Partition partition = partitions.get(partitionHash(key), key);
+        Partition partition = partitions.get(key, partitionHash);
         if (partition == null) return Entry.ABSENT;
         Object row = row(partition, key.name());
         return row == null ? Entry.ABSENT : partition.entry(row);
@@ -110,7 +112,7 @@ final class EntryTable {
                 Object row = partition == null || name.length() > StateKey.MAX_NAME_BYTES ? null : row(partition, name);
                 if (row != null) return Partition.latestValue(row);
                 StateKey key = new StateKey(owner, namespace, name);
-                Partition current = partitions.get(partitionHash(key), key);
+                Partition current = partitions.get(key, partitionHash);
                 if (current == null || current.equals(partition)) return null;
                 known = current;
                 return apply(name);
@@ -120,13 +122,13 @@ final class EntryTable {
 
     /** Visits the entries that have the owner and namespace of this key. */
     void forEachInPartitionOf(StateKey key, BiConsumer<StateKey, Entry> action) {
-        Partition partition = partitions.get(partitionHash(key), key);
+        Partition partition = partitions.get(key, partitionHash);
         if (partition != null) partition.forEachEntry(action);
     }
 
     /** Visits the latest values in the partition of a key whose names begin with its name. */
     void forEachValue(StateKey prefix, BiConsumer<String, byte[]> action) {
-        Partition partition = partitions.get(partitionHash(prefix), prefix);
+        Partition partition = partitions.get(prefix, partitionHash);
         if (partition == null) return;
         partition.forEach(row -> {
             String name = partition.key(row).name();
@@ -149,7 +151,7 @@ final class EntryTable {
 
     /** Returns what {@link #addBytes} has summed for the partition of this key. */
     long bytes(StateKey key, boolean isControl) {
-        Partition partition = partitions.get(partitionHash(key), key);
+        Partition partition = partitions.get(key, partitionHash);
         return partition == null ? 0 : isControl ? partition.controlBytes : partition.dataBytes;
     }
 
@@ -171,10 +173,9 @@ final class EntryTable {
 
     /** Returns the row id of a key, {@code >= 0}. A new row has {@link Entry#ABSENT}. */
     long reserve(StateKey key) {
-        int partitionHash = partitionHash(key);
-        int partition = partitions.find(partitionHash, key);
+        int partition = partitions.find(key, partitionHash);
         if (partition == RowTable.NONE)
-            partition = partitions.add(partitionHash, new Partition(key.owner(), key.namespace()));
+            partition = partitions.add(partitionHash(key), new Partition(key.owner(), key.namespace()));
         long first = (long) partition << 32;
         Partition rows = partition(first);
         byte[] name = PackedEntry.packName(key.name());

@@ -5,6 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,20 +59,28 @@ abstract class RowTable<K, R> {
     @Nullable
     R get(int hash, K key) {
         long[] index = slots;
-        if (index.length == 0) {
-            @Nullable Object[] all = rows;
-            for (int number = 0; number < all.length; number++) {
-                R row = row(all, number);
-                if (row != null && hasKey(row, key)) return row;
-            }
-            return null;
-        }
+        if (index.length == 0) return scan(key);
         for (int at = home(hash, index); ; at = next(at, index)) {
             long slot = (long) SLOTS.getVolatile(index, at);
             if (slot == FREE) return null;
             R row = match(slot, hash, key);
             if (row != null) return row;
         }
+    }
+
+    /** Like {@link #get(int, Object)}, but a table without an index spares the hash. */
+    @Nullable
+    R get(K key, ToIntFunction<K> hash) {
+        return slots.length == 0 ? scan(key) : get(hash.applyAsInt(key), key);
+    }
+
+    private @Nullable R scan(K key) {
+        @Nullable Object[] all = rows;
+        for (int number = 0; number < all.length; number++) {
+            R row = row(all, number);
+            if (row != null && hasKey(row, key)) return row;
+        }
+        return null;
     }
 
     private @Nullable R match(long slot, int hash, K key) {
@@ -118,6 +127,11 @@ abstract class RowTable<K, R> {
         for (int at = home(hash, index); index[at] != FREE; at = next(at, index))
             if (match(index[at], hash, key) != null) return numberOf(index[at]);
         return NONE;
+    }
+
+    /** Like {@link #find(int, Object)}, but a table without an index spares the hash. */
+    int find(K key, ToIntFunction<K> hash) {
+        return find(slots.length == 0 ? 0 : hash.applyAsInt(key), key);
     }
 
     /** Adds a row whose key is not in the table, and returns its number. */

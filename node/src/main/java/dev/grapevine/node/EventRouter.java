@@ -41,7 +41,7 @@ final class EventRouter implements MachineObserver {
     private volatile long generation;
     private boolean hasMembershipChanged; // since the last afterInput; used on the event loop only
 
-    /** @param store receives every event synchronously on the event loop, even without listeners */
+    /** @param store receives all events but changes and messages synchronously on the event loop, even without listeners */
     EventRouter(
             NodeMachine machine,
             ListenerRegistry listeners,
@@ -96,8 +96,9 @@ final class EventRouter implements MachineObserver {
 
     @Override
     public boolean wants(Event event) {
-        // With many topics there is one of these per message, and only listeners need them.
-        if (event instanceof TopicEvent.Delivered) listeners.publish(event);
+        if (event instanceof StateEvent.Changed change) onStateChanged.accept(change);
+        // There is one of these per write, or with many topics per message, and only listeners need them.
+        if (event instanceof StateEvent.Changed || event instanceof TopicEvent.Delivered) listeners.publish(event);
         else route(event);
         return false; // each listener has its own queue
     }
@@ -109,7 +110,6 @@ final class EventRouter implements MachineObserver {
                 && (change.kind() == Kind.JOINED || change.kind() == Kind.RETURNED || change.kind() == Kind.FAILED))
             onJoinOrFailure.run();
         store.accept(event);
-        if (event instanceof StateEvent.Changed change) onStateChanged.accept(change);
         health.onEvent(event);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =
