@@ -121,7 +121,8 @@ final class Checkpointer {
 
     /** An idle cluster writes them too, since they show when it was running. One that may be a mere newcomer does not. */
     private boolean isIntervalOver(long nowMillis) {
-        if (context.isJoining || checkpoints.horizon().cluster() == 0 && context.node().isAwaitingSeeds()) return false;
+        if (context.isJoining
+                || checkpoints.horizon().cluster() == 0 && context.node().isAwaitingSeeds()) return false;
         Checkpoint last = checkpoints.passed().get(newest);
         Horizon horizon = checkpoints.horizon();
         long lastMillis = last != null ? last.wallMillis() : Math.max(horizon.wallMillis(), horizon.foundedMillis());

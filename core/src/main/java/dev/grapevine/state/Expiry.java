@@ -100,7 +100,9 @@ final class Expiry {
 
     /** Looks at up to {@code remaining} keys that their writers have not purged, and returns what is left of that number. */
     private int purgeOverdue(int remaining) {
-        for (Deadlines.Wait wait; remaining > 0 && (wait = deadlines.longestWait(TAKEOVER_NANOS)) != null; remaining--) {
+        for (Deadlines.Wait wait;
+                remaining > 0 && (wait = deadlines.longestWait(TAKEOVER_NANOS)) != null;
+                remaining--) {
             boolean isInMajority = !context.isJoining && context.members.aliveCount() >= context.members.minLive();
             boolean standsIn = isInMajority && wait.turns() >= context.view.selfIndex();
             long agreedMillis = standsIn ? majorityClock.read() : 0;

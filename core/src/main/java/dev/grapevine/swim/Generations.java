@@ -8,8 +8,8 @@ import dev.grapevine.wire.Hash;
  * the writes of the second for those of the first.
  */
 public final class Generations {
-    // A choice between the chance of a collision and how far generations run ahead of the time, in milliseconds.
-    private static final long MAX_STEP = 4096;
+    /** A choice between the chance of a collision and how far generations run ahead of the time, in milliseconds. */
+    public static final long MAX_STEP = 4096;
 
     private Generations() {}
 

@@ -180,7 +180,8 @@ class ArbiterRolloutTest extends RingWithArbiter {
         cluster.crash(4);
         cluster.crash(5);
         run(30);
-        assertThat(cluster.node(3).health().has(NodeHealth.Kind.RING_UNAVAILABLE)).isTrue();
+        assertThat(cluster.node(3).health().has(NodeHealth.Kind.RING_UNAVAILABLE))
+                .isTrue();
         assertThat(cluster.node(3).health().has(NodeHealth.Kind.RING_DEGRADED))
                 .as("the member with the other arbiter is gone")
                 .isFalse();

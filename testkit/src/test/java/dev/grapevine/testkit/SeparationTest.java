@@ -129,7 +129,10 @@ class SeparationTest {
         partition.heal();
         map(writer).put("later", "replicated");
         admins(writer).remove("mallory");
-        cluster.eventually("the later update arrives", ofSeconds(1), () -> map(0).get("later").isPresent());
+        cluster.eventually(
+                "the later update arrives",
+                ofSeconds(1),
+                () -> map(0).get("later").isPresent());
         cluster.crash(writer);
         cluster.runFor(ofSeconds(30));
         assertThat(map(0).get("unreplicated")).isEmpty();
@@ -170,7 +173,9 @@ class SeparationTest {
     void podsThatStillWaitForTheirSeedsFoundNoInstallation() {
         try (SimulatedCluster site = SimulatedCluster.of(3, 1)) {
             site.settings(i -> i == 0
-                    ? Grapevine.builder("n" + i).dataDirectory(directory.resolve("n" + i)).fsyncInterval(ofHours(1))
+                    ? Grapevine.builder("n" + i)
+                            .dataDirectory(directory.resolve("n" + i))
+                            .fsyncInterval(ofHours(1))
                     : Grapevine.builder("pod-" + starts++).coldStartTimeout(ofHours(1)));
             site.awaitJoined();
             site.node(1).state().counter("orders").add(5);
@@ -178,11 +183,13 @@ class SeparationTest {
             site.await(site.node(0).state().flush());
             for (int node = 0; node < 3; node++) site.crash(node);
 
-            for (int node = 1; node < 3; node++) site.start(node).state().counter("orders").add(1);
+            for (int node = 1; node < 3; node++)
+                site.start(node).state().counter("orders").add(1);
             site.runFor(ofMinutes(3));
             site.start(0);
             site.runFor(ofMinutes(1));
-            for (Grapevine node : site.up()) assertThat(node.state().counter("orders").value()).isEqualTo(7);
+            for (Grapevine node : site.up())
+                assertThat(node.state().counter("orders").value()).isEqualTo(7);
         }
     }
 
@@ -203,13 +210,19 @@ class SeparationTest {
             site.runFor(ofSeconds(5));
             site.start(0);
             site.runFor(ofMinutes(1));
-            for (Grapevine node : site.up()) assertThat(node.state().counter("orders").value()).isEqualTo(5);
-            assertThat(site.node(0).health().has(NodeHealth.Kind.STATE_SET_ASIDE)).isTrue();
+            for (Grapevine node : site.up())
+                assertThat(node.state().counter("orders").value()).isEqualTo(5);
+            assertThat(site.node(0).health().has(NodeHealth.Kind.STATE_SET_ASIDE))
+                    .isTrue();
 
             site.node(0).state().counter("orders").add(1);
             StateBackup backup = site.node(0).state().backup();
-            assertThat(site.await(backup.importSetAside(StateBackup.Existing.KEEP)).kept()).isOne();
-            assertThat(backup.setAside()).as("the counter that was not imported").hasSize(1);
+            assertThat(site.await(backup.importSetAside(StateBackup.Existing.KEEP))
+                            .kept())
+                    .isOne();
+            assertThat(backup.setAside())
+                    .as("the counter that was not imported")
+                    .hasSize(1);
         }
     }
 
@@ -355,7 +368,8 @@ class SeparationTest {
 
         assertThat(nodesThatSetAside()).isNotEmpty().doesNotContain(5);
         assertThat(map(5).keys()).hasSize(36);
-        assertThat(cluster.await(cluster.node(5).state().verify(ofSeconds(5))).unverified()).contains("n0", "n1");
+        assertThat(cluster.await(cluster.node(5).state().verify(ofSeconds(5))).unverified())
+                .contains("n0", "n1");
     }
 
     @Test

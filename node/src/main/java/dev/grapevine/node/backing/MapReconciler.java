@@ -52,7 +52,8 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
             StateKey key = StateKey.shared(namespace, row.key());
             Sibling latest = own.remove(key);
             if (latest == null) {
-                // A delete is needed too, so that the next write of its key gets a higher timestamp whatever the clocks.
+                // A delete is needed too, so that the next write of its key gets a higher timestamp whatever the
+                // clocks.
                 if (isLive(row) || millisOf(row) > forgottenMillis) unknown.add(row);
             } else if (latest.timestamp() < row.timestamp()) ahead.add(row);
             else if (latest.timestamp() > row.timestamp() || winsTie(latest, row))

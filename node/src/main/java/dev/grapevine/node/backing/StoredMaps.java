@@ -318,8 +318,9 @@ public final class StoredMaps implements NodeHealth.Check {
             String consequence = isLoaded ? "a stop of all members may lose recent writes" : "this node is not ready";
             message = " fails (" + problem() + "), so " + consequence + ": repair it, and keep a member running";
         } else if (!rows.isEmpty()) {
-            message = " is out of date: it has " + rows.size() + " keys that were deleted more than maxSeparation ago, such as "
-                    + rows.getFirst() + ". They come back after a stop of all members: remove or put them again";
+            message = " is out of date: it has " + rows.size()
+                    + " keys that were deleted more than maxSeparation ago, such as " + rows.getFirst()
+                    + ". They come back after a stop of all members: remove or put them again";
         } else return List.of();
         return List.of(new NodeHealth.Reason(NodeHealth.Kind.BACKING_STORE_FAILING, maps, store + message));
     }

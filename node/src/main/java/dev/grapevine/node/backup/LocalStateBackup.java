@@ -30,7 +30,10 @@ public final class LocalStateBackup implements StateBackup {
     private final Importer importer;
 
     public LocalStateBackup(
-            Replica replica, SetAsideState setAside, Function<Duration, CompletableFuture<Void>> initialSync, BooleanSupplier isCurrent) {
+            Replica replica,
+            SetAsideState setAside,
+            Function<Duration, CompletableFuture<Void>> initialSync,
+            BooleanSupplier isCurrent) {
         this.isCurrent = isCurrent;
         this.replica = replica;
         this.setAside = setAside;

@@ -26,8 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Plans an operator's imports and puts, and what becomes of the state that was set aside. */
-record StateImports(
-        MemberList memberList, LocalStateBackup backup, StateReports reports, Uploads uploads) {
+record StateImports(MemberList memberList, LocalStateBackup backup, StateReports reports, Uploads uploads) {
     // Together they are less than the time for which a tool waits.
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration TIMEOUT = Duration.ofSeconds(12);
@@ -36,8 +35,7 @@ record StateImports(
         ExportPage page = request.ofSetAside()
                 ? backup.exportSetAsidePage(request.collections(), request.from())
                 : backup.exportPage(request.collections(), request.from());
-        boolean isCurrent =
-                request.ofSetAside() || backup.isCurrent();
+        boolean isCurrent = request.ofSetAside() || backup.isCurrent();
         return new ExportReport(memberList.self(), isCurrent, page.text(), page.keys(), page.next());
     }
 

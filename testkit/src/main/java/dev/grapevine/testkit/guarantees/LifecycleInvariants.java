@@ -2,6 +2,7 @@ package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.NodeHealth;
+import dev.grapevine.swim.Generations;
 import dev.grapevine.testkit.faults.AddressReuse;
 import dev.grapevine.testkit.faults.DuplicateName;
 import dev.grapevine.testkit.faults.Run;
@@ -107,14 +108,15 @@ final class LifecycleInvariants {
         for (Event<Generation> event : history.events(Generation.class)) {
             Instance instance = event.instance();
             Long before = current.put(instance, event.fact().generation());
-            // It is enough to be one ahead. A process that ended at once may not have shown its last generation.
+            // It is enough to be one step ahead. A process that ended at once may not have shown its last generation.
             long overtaken = history.instances().stream()
                     .filter(other -> other.id() < instance.id() && other.name().equals(instance.name()))
                     .mapToLong(other ->
                             other.isReady() ? current.getOrDefault(other, Long.MAX_VALUE - 1) : Long.MAX_VALUE - 1)
                     .max()
                     .orElse(0);
-            boolean hadToOvertake = event.fact().generation() <= overtaken + 1 || mayHaveLostName(history, instance);
+            boolean hadToOvertake =
+                    event.fact().generation() - Generations.MAX_STEP <= overtaken || mayHaveLostName(history, instance);
             checks.require(
                     before == null || hadToOvertake || ColdStarts.excusesSetAside(history, checks),
                     event.at(),
@@ -165,7 +167,8 @@ final class LifecycleInvariants {
                 .filter(common -> common.instance() == sync.caller())
                 .mapToLong(common -> common.fact().bytes())
                 .sum();
-        return !isSlow || transfers * bytes / SLOW_BYTES_PER_SECOND < sync.operation().timeout();
+        return !isSlow
+                || transfers * bytes / SLOW_BYTES_PER_SECOND < sync.operation().timeout();
     }
 
     private static void waitsEnd(History history, Checks checks) {
