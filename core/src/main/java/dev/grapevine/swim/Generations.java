@@ -19,6 +19,10 @@ public final class Generations {
      */
     public static long after(long last, long epochMillis) {
         long step = 1 + Math.floorMod(Hash.mix(epochMillis), Math.clamp(last - epochMillis, 1, MAX_STEP));
-        return Math.min(Member.MAX_GENERATION, last + step);
+        // Members that never heard of the last one must accept this one too.
+        long limit = last < MemberOrder.MAX_PLAUSIBLE_GENERATION
+                ? MemberOrder.MAX_PLAUSIBLE_GENERATION
+                : Member.MAX_GENERATION;
+        return Math.min(limit, last + step);
     }
 }

@@ -5,7 +5,7 @@ import dev.grapevine.membership.Status;
 
 /** Decides which of two records of a member is the newer one. */
 final class MemberOrder {
-    private static final long MAX_PLAUSIBLE_GENERATION = 1L << 43; // milliseconds until the year 2248
+    static final long MAX_PLAUSIBLE_GENERATION = 1L << 43; // milliseconds until the year 2248
     private static final long MAX_PLAUSIBLE_STEP = 1L << 20;
 
     private MemberOrder() {}
