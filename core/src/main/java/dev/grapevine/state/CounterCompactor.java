@@ -63,6 +63,24 @@ final class CounterCompactor {
         schedule(context.settings.collectNanos());
     }
 
+    /** Sets a counter's value aside if the entry that has just arrived takes changes away from it. */
+    void checkSum(StateKey key, Entry before, Entry after) {
+        if (CounterRun.isPlain(after) || after.hasSiblingsOf(before)) return;
+        CounterRun run = CounterRun.of(key, after);
+        CounterLedger later = run == null || run.first() == null ? null : run.ledger();
+        if (run == null || later == null) return;
+        Map<StateKey, Entry> entries = CounterState.entries(store, key.namespace());
+        entries.put(key, before);
+        for (CounterState view : CounterState.of(entries))
+            if (view.deadlineMillis == run.deadlineMillis() && view.exceedsSumOf(later)) {
+                CoverageProbe.STATE_SET_ASIDE.hit();
+                context.publish(new StateEvent.SetAside(
+                        entries,
+                        "changes of this counter took longer than maxSeparation to reach some members",
+                        context.nowNanos));
+            }
+    }
+
     void onViewChanged() {
         if (candidates.addAll(crowded)) schedule(context.settings.collectNanos());
     }

@@ -15,17 +15,20 @@ import java.util.function.LongPredicate;
  * The totals of a counter's folded {@linkplain CounterRun runs}: a line for each, and one sum for those that were folded
  * before the {@link Horizon}. Lines merge by maximum, so a run counts once however many members fold it, and with its
  * latest totals. Every member that may still merge has the lines of the sum, so of two sums the later wins.
+ * It may know higher totals for them, which is for {@link #exceedsSumOf} to tell.
  */
 final class CounterLedger {
     /**
      * @param foldedMillis the time in the id of the newest checkpoint when the line was added
+     * @param firstFoldedMillis the earliest such time, if several members have added it
      * @param isDeleted see {@link CounterDeletes}. Its totals then stay at 0
      */
-    private record Line(long foldedMillis, CounterTotals totals, boolean isDeleted) {
+    private record Line(long foldedMillis, long firstFoldedMillis, CounterTotals totals, boolean isDeleted) {
         Line max(Line other) {
             boolean deleted = isDeleted || other.isDeleted;
             return new Line(
                     Math.max(foldedMillis, other.foldedMillis),
+                    Math.min(firstFoldedMillis, other.firstFoldedMillis),
                     deleted ? CounterTotals.NONE : totals.max(other.totals),
                     deleted);
         }
@@ -51,14 +54,13 @@ final class CounterLedger {
 
     /** Adds a line for a run, unless it has one. */
     void add(long run, long foldedMillis, CounterTotals totals) {
-        lines.putIfAbsent(
-                run,
-                new Line(Math.min(Math.max(foldedMillis, watermark + 1), CounterRun.MAX_TIMESTAMP), totals, false));
+        long millis = Math.min(Math.max(foldedMillis, watermark + 1), CounterRun.MAX_TIMESTAMP);
+        lines.putIfAbsent(run, new Line(millis, millis, totals, false));
     }
 
     /** Raises the totals of a run, if it has a line. */
     void raise(long run, CounterTotals totals) {
-        lines.computeIfPresent(run, (id, line) -> line.max(new Line(0, totals, false)));
+        lines.computeIfPresent(run, (id, line) -> line.max(new Line(0, Long.MAX_VALUE, totals, false)));
     }
 
     Set<Long> runs() {
@@ -68,15 +70,35 @@ final class CounterLedger {
     /** Stops counting the lines of these runs. */
     void delete(LongPredicate isDeleted) {
         lines.replaceAll((run, line) ->
-                !line.isDeleted && isDeleted.test(run) ? line.max(new Line(0, CounterTotals.NONE, true)) : line);
+                !line.isDeleted && isDeleted.test(run) ? line.max(new Line(0, Long.MAX_VALUE, CounterTotals.NONE, true)) : line);
     }
 
     void join(CounterLedger other) {
         if (other.watermark == watermark) sum = sum.max(other.sum);
         else if (other.watermark > watermark) sum = other.sum;
+        lines.entrySet().removeIf(own -> other.hasSummed(own.getKey(), own.getValue()));
+        other.lines.forEach((run, line) -> {
+            if (!hasSummed(run, line)) lines.merge(run, line, Line::max);
+        });
         watermark = Math.max(watermark, other.watermark);
-        other.lines.forEach((run, line) -> lines.merge(run, line, Line::max));
         lines.values().removeIf(line -> line.foldedMillis <= watermark);
+    }
+
+    /** Returns whether another ledger's line is in the sum, perhaps without this one having heard of its later fold. */
+    private boolean hasSummed(long run, Line line) {
+        return line.firstFoldedMillis <= watermark && !lines.containsKey(run);
+    }
+
+    /**
+     * Returns whether this ledger counts more than a later one for the lines which that has summed. Then some changes have
+     * taken longer than {@code maxSeparation} to reach its writer, by way of members that were each in time.
+     */
+    boolean exceedsSumOf(CounterLedger later) {
+        if (later.watermark <= watermark) return false;
+        CounterTotals own = sum;
+        for (Map.Entry<Long, Line> line : lines.entrySet())
+            if (later.hasSummed(line.getKey(), line.getValue())) own = own.plus(line.getValue().totals);
+        return !own.max(later.sum).equals(later.sum);
     }
 
     /**
@@ -118,6 +140,7 @@ final class CounterLedger {
             out.varint(run);
             out.flag(line.isDeleted);
             out.varint(line.foldedMillis - watermark);
+            out.varint(line.foldedMillis - line.firstFoldedMillis);
             line.totals.write(out);
         });
     }
@@ -131,7 +154,8 @@ final class CounterLedger {
             long run = Wire.varint(from, Long.MAX_VALUE);
             boolean isDeleted = Wire.varint(from, 1) == 1;
             long foldedMillis = ledger.watermark + Wire.varint(from, CounterRun.MAX_TIMESTAMP - ledger.watermark);
-            ledger.lines.put(run, new Line(foldedMillis, CounterTotals.read(from), isDeleted));
+            long firstFoldedMillis = foldedMillis - Wire.varint(from, foldedMillis);
+            ledger.lines.put(run, new Line(foldedMillis, firstFoldedMillis, CounterTotals.read(from), isDeleted));
         }
         return ledger;
     }

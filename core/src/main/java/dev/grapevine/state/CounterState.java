@@ -131,6 +131,11 @@ public final class CounterState {
         return ledger.hasLines();
     }
 
+    /** See {@link CounterLedger#exceedsSumOf}. */
+    boolean exceedsSumOf(CounterLedger later) {
+        return ledger.exceedsSumOf(later);
+    }
+
     /** Returns the ids of the runs that count, except those in the sum. */
     Set<Long> runs() {
         Set<Long> ids = new TreeSet<>(ledger.runs());

@@ -165,6 +165,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         if (Namespaces.isCounter(key.namespace())) {
             counterWriter.onReplaced(key, after);
             counters.onReplaced(key, before, after);
+            counters.checkSum(key, before, after);
         }
         if (persister != null) persister.onReplaced(key, before, after);
     }

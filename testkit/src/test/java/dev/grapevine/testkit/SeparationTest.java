@@ -301,6 +301,40 @@ class SeparationTest {
         for (int node = 0; node < 4; node++) assertThat(counter(node).value()).isEqualTo(sum);
     }
 
+    /** Node 2 meets node 3 in time, and that meets the rest in time. But the rest has summed up node 2's run by then. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    void incrementsThatArriveTooLateByWayOfAnotherMemberAreSetAside(boolean bothSidesFold) {
+        start(SEPARATION);
+        stop(5);
+        for (int node = 0; node < 5; node++) counter(node).add(1);
+        cluster.runFor(ofSeconds(5));
+        Fault first = cluster.partition(1, 2);
+        counter(2).add(1_000);
+        long sum = 1_005;
+        for (int pod = 0; pod < (bothSidesFold ? 2 : 1); pod++) {
+            cluster.runFor(ofMinutes(2));
+            for (int i = 0; i < 4; i++, sum++) {
+                replace(pod);
+                counter(pod).add(1);
+                cluster.runFor(ofSeconds(3));
+            }
+        }
+        cluster.runFor(ofMinutes(3));
+        Fault second = cluster.partition(1, 2, 3);
+        first.heal();
+        cluster.runFor(ofMinutes(9));
+        assertThat(counter(3).value()).isEqualTo(sum);
+
+        second.heal();
+        cluster.runFor(ofMinutes(1));
+        assertThat(counter(3).value()).isEqualTo(counter(0).value()).isLessThan(sum);
+        assertThat(nodesThatSetAside()).contains(3).doesNotContain(0, 4);
+        cluster.await(cluster.node(3).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
+        assertThat(counter(0).value()).isEqualTo(sum);
+    }
+
     @Test
     @Tag("slow")
     void stateThatIsOutOfDateIsSetAside() {
