@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 
-/** Runs Error Prone and NullAway, which are on the class path, on each module whose class path Maven has written. */
+/**
+ * Runs Error Prone and NullAway, which are on the class path, on each module whose class path Maven has written.
+ * With the argument "main" it leaves out the tests.
+ */
 final class Analyze {
     /** The warnings that find bugs, which count as errors. The others are about style, and are off. */
     private static final String WARNINGS = """
@@ -29,13 +32,14 @@ final class Analyze {
             + " -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup";
 
     public static void main(String[] args) throws IOException {
+        boolean withTests = !List.of(args).contains("main");
         boolean passed = true;
         try (Stream<Path> classPaths =
                 Files.find(Path.of(""), 4, (file, attributes) -> file.endsWith("target/analysis.classpath"))) {
             for (Path classPath : classPaths.sorted().toList()) {
                 Path module = classPath.toAbsolutePath().getParent().getParent();
                 passed &= analyze(module, "src/main/java", NULLAWAY);
-                passed &= analyze(module, "src/test/java", "-Xep:NullAway:OFF");
+                if (withTests) passed &= analyze(module, "src/test/java", "-Xep:NullAway:OFF");
             }
         }
         System.exit(passed ? 0 : 1);

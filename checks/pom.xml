@@ -10,6 +10,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <analysis.skip>${checks.skip}</analysis.skip>
+    <analysis.sources>all</analysis.sources> <!-- or main -->
     <api.mode>check</api.mode> <!-- or record -->
   </properties>
   <dependencies>
@@ -40,7 +41,7 @@
               <skip>${analysis.skip}</skip>
               <arguments>
                 <argument>@.mvn/jvm.config</argument><argument>@.mvn/c2.options</argument><argument>-cp</argument><classpath/>
-                <argument>checks/Analyze.java</argument>
+                <argument>checks/Analyze.java</argument><argument>${analysis.sources}</argument>
               </arguments>
             </configuration>
           </execution>

@@ -5,7 +5,7 @@
   <artifactId>grapevine-core</artifactId>
   <name>Grapevine core</name>
   <description>Gossip protocols and the native wire format, without I/O.</description>
-  <properties><test.processes>2</test.processes><test.jit>${test.jit.optimizing}</test.jit></properties> <!-- all other modules wait for this one -->
+  <properties><core.processes>2</core.processes><test.processes>${core.processes}</test.processes><test.jit>${test.jit.optimizing}</test.jit></properties> <!-- all other modules wait for this one -->
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><scope>test</scope></dependency>

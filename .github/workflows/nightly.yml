@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - id: list
-        run: echo "names=$(scripts/long-runs --list | grep -E '^nightly-|^(seeds|arbiters|upgrade|release)$' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(scripts/long-runs --list | grep -E '^nightly-|^(seeds|arbiters|upgrade|analysis|install|release)$' | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
 
   run:
     needs: parts
