@@ -177,8 +177,11 @@ final class HealthInvariants {
         if (WITHOUT_RING.contains(reason.kind()) && mayHaveStopped(history, report.at() - History.SETTLING))
             return true;
         // A lone member cannot tell that its fixed seeds, or the members that have crashed, are gone for good.
+        // A plain listing says that only of members that were seen in it.
         if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind()))
-            return peers.isEmpty() && !history.setup().hasSeedProvider();
+            return peers.isEmpty()
+                    && (!history.setup().hasSeedProvider()
+                            || !history.setup().hasFullListing() && report.fact().failedMembers() > 0);
         // It lasts until an operator acts. Whether the state had to be set aside is for short-separations-merge to
         // judge.
         if (reason.kind() == Kind.STATE_SET_ASIDE) return true;
