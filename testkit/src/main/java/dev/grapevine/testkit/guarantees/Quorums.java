@@ -193,7 +193,17 @@ final class Quorums {
         if (hasLostQuorum(history, since, at)) lost.addAll(stillFailed(history, at));
         participants(history, at).forEach(instance -> lost.remove(instance.name()));
         lost.addAll(cutOff(history, history.lastHealthy(since), at));
+        // A restart gives no vote to a member that had none.
+        participantsBetween(history, history.lastHealthy(since), at)
+                .filter(participant -> hasStartedCutOff(history, participant, history.lastHealthy(since)))
+                .forEach(participant -> lost.add(participant.name()));
         return hasEnded && lost.size() > tolerated(history, since);
+    }
+
+    private static boolean hasStartedCutOff(History history, Instance participant, double since) {
+        return participant.startedAt() >= since
+                && history.disturbances(participant.startedAt(), participant.startedAt(), Cause.PARTITION).stream()
+                        .anyMatch(partition -> partition.hits(participant));
     }
 
     /** Voters that have lost their memory cannot know that a member which failed earlier has been replaced. */
@@ -211,9 +221,7 @@ final class Quorums {
     private static Set<String> cutOff(History history, double from, double to) {
         Set<String> names = new HashSet<>();
         for (Instance participant : participants(history, to))
-            if (participant.startedAt() >= from
-                    && history.disturbances(participant.startedAt(), participant.startedAt(), Cause.PARTITION).stream()
-                            .anyMatch(partition -> partition.hits(participant))) names.add(participant.name());
+            if (hasStartedCutOff(history, participant, from)) names.add(participant.name());
         for (Event<MemberWorkload.DeclaredFailed> failed : history.events(MemberWorkload.DeclaredFailed.class))
             if (failed.at() >= from && failed.at() <= to)
                 for (Instance participant : participants(history, failed.at()))
