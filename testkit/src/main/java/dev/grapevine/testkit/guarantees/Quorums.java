@@ -201,9 +201,13 @@ final class Quorums {
     }
 
     private static boolean hasStartedCutOff(History history, Instance participant, double since) {
-        return participant.startedAt() >= since
-                && history.disturbances(participant.startedAt(), participant.startedAt(), Cause.PARTITION).stream()
-                        .anyMatch(partition -> partition.hits(participant));
+        double start = participant.startedAt();
+        return start >= since
+                && history
+                        .disturbances(
+                                start, start + MEETING_SECONDS, Cause.PARTITION, Cause.NETWORK, Cause.PAUSE, Cause.CREDENTIALS)
+                        .stream()
+                        .anyMatch(disturbance -> disturbance.hits(participant));
     }
 
     /** Voters that have lost their memory cannot know that a member which failed earlier has been replaced. */
