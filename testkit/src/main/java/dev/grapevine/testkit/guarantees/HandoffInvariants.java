@@ -176,6 +176,14 @@ final class HandoffInvariants {
         }
     }
 
+    /** A replica that has been flapping gives up all keys once enough of the rest are steady, as when another such leaves. */
+    private static boolean mayBeDamped(History history, RingWorkload.View view, double at) {
+        String replica = view.replicas().getLast();
+        return Quorums.wasSeparated(history, 0, at)
+                && Tenure.byResource(history, RingWorkload.resource(view.ring(), "")).values().stream()
+                        .noneMatch(tenures -> Tenure.isHeld(tenures, at, owner -> owner.name().equals(replica)));
+    }
+
     private static void successorIsReplica(History history, Checks checks) {
         Map<String, List<Tenure>> tenures = Tenure.byResource(history, "");
         for (Disturbance end : history.disturbances(Cause.CRASH, Cause.LEAVE))
@@ -186,6 +194,7 @@ final class HandoffInvariants {
                         .filter(next -> next.from >= end.from() && history.isAlone(end, next.from - end.from()))
                         .findFirst()
                         .filter(next -> view.candidates().contains(next.owner.name()))
+                        .filter(next -> !mayBeDamped(history, view, next.from))
                         .ifPresent(next -> checks.require(
                                 view.replicas().contains(next.owner.name()),
                                 next.from,
