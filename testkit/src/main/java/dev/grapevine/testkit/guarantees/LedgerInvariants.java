@@ -214,7 +214,9 @@ final class LedgerInvariants {
         long running = history.instances().stream()
                 .filter(instance -> instance.wasAwake(at, at))
                 .count();
-        long before = history.disturbances(0, at, Cause.CRASH).stream()
+        // To those who do not hear of it, a leave is a crash.
+        long before = history.disturbances(0, at, Cause.CRASH, Cause.LEAVE).stream()
+                .filter(end -> end.cause() == Cause.CRASH || Quorums.wasSeparated(history, end.from(), end.to()))
                 .mapToLong(crash -> history.instances().stream()
                         .filter(instance -> instance.startedAt() <= crash.from() && instance.endedAt() >= crash.from())
                         .count())
