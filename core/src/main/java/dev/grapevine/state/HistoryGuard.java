@@ -40,6 +40,7 @@ final class HistoryGuard {
     private boolean isFromDisk;
     private @Nullable HistoryPoll poll;
     private @Nullable Lineage awaitsGeneration; // the side to give way to then
+    private long nextConflictNanos = Long.MIN_VALUE; // or a newcomer would go back and forth between two sides
     private long requests; // for the origins of awaited checkpoints
 
     /** @param exchange begins anti-entropy with a peer */
@@ -151,7 +152,7 @@ final class HistoryGuard {
     }
 
     private void onConflict(Address from, Lineage own, Lineage peer) {
-        if (peer.horizon().cluster() == 0 || peer.wasStoppedDuring(own)) return;
+        if (context.nowNanos < nextConflictNanos || peer.horizon().cluster() == 0 || peer.wasStoppedDuring(own)) return;
         if (own.horizon().cluster() == 0 || own.wasStoppedDuring(peer)) giveWay(peer);
         else if (own.isBehind() != peer.isBehind()) {
             if (own.isBehind()) giveWay(peer);
@@ -177,6 +178,7 @@ final class HistoryGuard {
 
     private void giveWay(Lineage peer) {
         poll = null;
+        nextConflictNanos = context.nowNanos + context.settings.collectNanos();
         OriginLog ownLog = context.store.logs.get(context.sharedOrigin);
         if (ownLog == null || isKept(ownLog, peer)) setAside(peer);
         else {

@@ -36,6 +36,7 @@ final class HistoryPoll {
 
     void onReply(Address from, Lineage reply, Lineage own) {
         if (!awaited.remove(from)) return;
+        if (reply.isBehind() && !own.isBehind()) return; // it follows whomever it has met last
         boolean isForRival = reply.sharesHistoryWith(rival);
         if (isForRival == reply.sharesHistoryWith(own)) return; // it has a third history, or none
         lead += isForRival ? 1 : -1;

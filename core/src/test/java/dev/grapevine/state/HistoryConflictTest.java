@@ -1,0 +1,35 @@
+package dev.grapevine.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.state.StateMessage.Handshake;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A newcomer stands between two sides whose histories cannot be merged, and that have not decided yet. */
+class HistoryConflictTest {
+    private static final Horizon FIRST = new Horizon(1L << 16, 3L << 16, 3);
+    private static final Horizon SECOND = new Horizon(2L << 16, 4L << 16, 4);
+
+    private final DrivenReplica node = new DrivenReplica(StateSettings.UNLIMITED);
+
+    private void hear(int peer, Horizon horizon, boolean isBehind) {
+        node.receive(peer, new Handshake(new Lineage(horizon, List.of(), 0, isBehind), true));
+    }
+
+    /** Each reply to a poll could otherwise make it change sides and poll again, so that the messages would multiply. */
+    @Test
+    void itChangesSidesAndPollsOnceARound() {
+        for (int i = 0; i < 20; i++) {
+            hear(1, FIRST, false);
+            hear(2, SECOND, true);
+            hear(3, SECOND, false);
+        }
+        assertThat(node.sent(Handshake.class)).hasSizeBetween(1, 3);
+        assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(SECOND);
+
+        node.runFor(2 * StateCluster.SECOND);
+        hear(1, FIRST, false);
+        assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(FIRST);
+    }
+}
