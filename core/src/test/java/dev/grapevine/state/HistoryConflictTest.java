@@ -12,20 +12,23 @@ class HistoryConflictTest {
     private static final Horizon SECOND = new Horizon(2L << 16, 4L << 16, 4);
 
     private final DrivenReplica node = new DrivenReplica(StateSettings.UNLIMITED);
+    private int handshakes;
 
     private void hear(int peer, Horizon horizon, boolean isBehind) {
         node.receive(peer, new Handshake(new Lineage(horizon, List.of(), 0, isBehind), true));
+        handshakes += node.sent(Handshake.class).size();
     }
 
     /** Each reply to a poll could otherwise make it change sides and poll again, so that the messages would multiply. */
     @Test
     void itChangesSidesAndPollsOnceARound() {
+        node.runFor(StateCluster.SECOND);
         for (int i = 0; i < 20; i++) {
             hear(1, FIRST, false);
             hear(2, SECOND, true);
             hear(3, SECOND, false);
         }
-        assertThat(node.sent(Handshake.class)).hasSizeBetween(1, 3);
+        assertThat(handshakes).as("one poll of the two other peers").isEqualTo(2);
         assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(SECOND);
 
         node.runFor(2 * StateCluster.SECOND);
