@@ -69,8 +69,9 @@ final class CounterLedger {
 
     /** Stops counting the lines of these runs. */
     void delete(LongPredicate isDeleted) {
-        lines.replaceAll((run, line) ->
-                !line.isDeleted && isDeleted.test(run) ? line.max(new Line(0, Long.MAX_VALUE, CounterTotals.NONE, true)) : line);
+        lines.replaceAll((run, line) -> !line.isDeleted && isDeleted.test(run)
+                ? line.max(new Line(0, Long.MAX_VALUE, CounterTotals.NONE, true))
+                : line);
     }
 
     void join(CounterLedger other) {

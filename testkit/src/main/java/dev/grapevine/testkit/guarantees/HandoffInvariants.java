@@ -181,7 +181,8 @@ final class HandoffInvariants {
         String replica = view.replicas().getLast();
         return Quorums.wasSeparated(history, 0, at)
                 && Tenure.byResource(history, RingWorkload.resource(view.ring(), "")).values().stream()
-                        .noneMatch(tenures -> Tenure.isHeld(tenures, at, owner -> owner.name().equals(replica)));
+                        .noneMatch(tenures ->
+                                Tenure.isHeld(tenures, at, owner -> owner.name().equals(replica)));
     }
 
     private static void successorIsReplica(History history, Checks checks) {

@@ -181,7 +181,8 @@ final class HealthInvariants {
         if (EnumSet.of(Kind.NOT_JOINED, Kind.ISOLATED, Kind.STATE_LAGGING).contains(reason.kind()))
             return peers.isEmpty()
                     && (!history.setup().hasSeedProvider()
-                            || !history.setup().hasFullListing() && report.fact().failedMembers() > 0);
+                            || !history.setup().hasFullListing()
+                                    && report.fact().failedMembers() > 0);
         // It lasts until an operator acts. Whether the state had to be set aside is for short-separations-merge to
         // judge.
         if (reason.kind() == Kind.STATE_SET_ASIDE) return true;

@@ -205,7 +205,12 @@ final class Quorums {
         return start >= since
                 && history
                         .disturbances(
-                                start, start + MEETING_SECONDS, Cause.PARTITION, Cause.NETWORK, Cause.PAUSE, Cause.CREDENTIALS)
+                                start,
+                                start + MEETING_SECONDS,
+                                Cause.PARTITION,
+                                Cause.NETWORK,
+                                Cause.PAUSE,
+                                Cause.CREDENTIALS)
                         .stream()
                         .anyMatch(disturbance -> disturbance.hits(participant));
     }
