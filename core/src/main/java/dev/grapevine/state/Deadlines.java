@@ -18,7 +18,7 @@ final class Deadlines {
         }
     }
 
-    /** @param turns how often the key has waited in vain for another member to purge it */
+    /** @param turns how often the key has waited for another member to purge it */
     record Wait(StateKey key, long sinceNanos, int turns) {}
 
     private final TreeSet<Deadline> upcoming = new TreeSet<>();
