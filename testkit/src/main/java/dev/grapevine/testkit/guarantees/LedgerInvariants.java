@@ -214,11 +214,12 @@ final class LedgerInvariants {
         long running = history.instances().stream()
                 .filter(instance -> instance.wasAwake(at, at))
                 .count();
-        // To those who do not hear of it, a leave is a crash.
+        // To those who do not hear of it, a leave is a crash. Whoever joins before a crash is detected replaces nobody.
         long before = history.disturbances(0, at, Cause.CRASH, Cause.LEAVE).stream()
                 .filter(end -> end.cause() == Cause.CRASH || Quorums.wasSeparated(history, end.from(), end.to()))
                 .mapToLong(crash -> history.instances().stream()
-                        .filter(instance -> instance.startedAt() <= crash.from() && instance.endedAt() >= crash.from())
+                        .filter(instance -> instance.wasAwake(crash.from() + History.SETTLING, at)
+                                || instance.startedAt() <= crash.from() && instance.endedAt() >= crash.from())
                         .count())
                 .max()
                 .orElse(0);

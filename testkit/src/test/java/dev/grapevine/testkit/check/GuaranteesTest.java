@@ -29,6 +29,14 @@ class GuaranteesTest {
     }
 
     @Test
+    void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
+        new Checker()
+                .replay(
+                        "seed=862981 members=2 ledger rings staggered-start new-addresses arbiter crash-on-event(0,3.06,1) crash-on-event(3.902,0.075,2)")
+                .assertPassed();
+    }
+
+    @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
         Guarantees.INVARIANTS.stream().map(Invariant::name).forEach(names::add);
