@@ -3,6 +3,7 @@ package dev.grapevine.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -157,6 +158,21 @@ class BackingStoreTest {
         cluster.node(2).close();
 
         assertAColdStartHas(Map.of("of the crashed", "1", "own", "1"));
+    }
+
+    @Test
+    void theTimeoutOfAFlushIncludesWritesThatStillWait() {
+        cluster.partition(0);
+        flags(0).put("first", "");
+        cluster.runFor(ofMillis(10));
+        CompletableFuture<WriteResult> last = null;
+        for (int i = 0; i < 40; i++) last = flags(0).put("k" + i, "x".repeat(500_000));
+
+        CompletableFuture<Void> flushed = cluster.node(0).state().flush(ofMillis(100));
+        cluster.runFor(ofMillis(110));
+
+        assertThat(last).isNotDone();
+        assertThat(flushed).isCompletedExceptionally();
     }
 
     @Test

@@ -147,9 +147,9 @@ public final class StoredMaps implements NodeHealth.Check {
         return limit(loaded, timeoutNanos, "has not loaded");
     }
 
-    /** Completes when the store has the writes that the machine has applied. */
+    /** Completes when the store has all writes so far, also those that still wait for flow control. */
     public CompletableFuture<Void> flush(long timeoutNanos) {
-        return afterNextPass(false, timeoutNanos);
+        return limit(replica.afterAllWrites(() -> afterNextPass(false, timeoutNanos)), timeoutNanos, "has not saved");
     }
 
     /** Like {@link #flush}, also for accepted writes and those of others, which may have crashed. */

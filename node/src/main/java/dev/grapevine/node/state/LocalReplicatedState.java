@@ -114,7 +114,7 @@ public record LocalReplicatedState(
     public CompletableFuture<Void> flush(Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
         if (flushStoredMaps == null) return flushLog(timeout);
-        CompletableFuture<Void> saved = replica.afterAllWrites(() -> flushStoredMaps.apply(timeoutNanos));
+        CompletableFuture<Void> saved = flushStoredMaps.apply(timeoutNanos);
         return store == null ? saved : flushLog(timeout).thenCompose(done -> saved);
     }
 

@@ -147,7 +147,7 @@ public record Replica(
     }
 
     /** Like {@link #afterAcceptedWrites}, also for writes that wait, which may take as long as flow control does. */
-    <T> CompletableFuture<T> afterAllWrites(Supplier<CompletableFuture<T>> action) {
+    public <T> CompletableFuture<T> afterAllWrites(Supplier<CompletableFuture<T>> action) {
         CompletableFuture<?> waiting = writes.afterWaitingWrites();
         if (waiting.isDone()) return afterAcceptedWrites(action);
         CompletableFuture<Boolean> applied = driver.promise();
