@@ -78,6 +78,8 @@ public enum CoverageProbe {
     ORIGIN_ARCHIVED,
     /** A checkpoint is older than {@code maxSeparation}, or the history takes too much memory. */
     CHECKPOINT_FORGOTTEN,
+    /** A member that is catching up asks the others to forget nothing that it still needs. */
+    LAG_ANNOUNCED,
     /** Members have made checkpoints while they were apart, and meet again in time. */
     HISTORIES_MERGED,
     /** Updates of a writer that has ended have been missing for {@code maxSeparation}, and are given up. */

@@ -16,6 +16,7 @@ final class Checkpointer {
     // So much later than maxSeparation is something forgotten at most. A choice against the writes of an idle cluster.
     private static final int CHECKPOINTS_PER_SEPARATION = 64;
     private static final int MEMORY_SHARE = 4; // of the limit for data, on top of it; a quarter of that for LwwDeletes
+    private static final int MEMORY_SHARE_FOR_LAGGARDS = 2; // twice as much, while a member is catching up
     private static final int OBJECT_BYTES = 256; // of a retired origin's log, or of a delete that is an entry
     private static final int SHARE_FORGOTTEN_AT_ONCE = 8; // if memory is short. Counters take seconds to shrink
     // A choice: at most 400,000 deletes a second, with other inputs in between.
@@ -24,6 +25,7 @@ final class Checkpointer {
     private final ReplicaContext context;
     private final Checkpoints checkpoints;
     private final HistoryGuard guard;
+    private final Laggards laggards;
     private final LwwDeletes deletes;
     private final MajorityClock clock;
     private final SizeLimit limit;
@@ -38,9 +40,16 @@ final class Checkpointer {
 
     private record Passing(long checkpoint, long nanos) {}
 
-    Checkpointer(ReplicaContext context, HistoryGuard guard, LwwDeletes deletes, MajorityClock clock, SizeLimit limit) {
+    Checkpointer(
+            ReplicaContext context,
+            HistoryGuard guard,
+            Laggards laggards,
+            LwwDeletes deletes,
+            MajorityClock clock,
+            SizeLimit limit) {
         this.context = context;
         this.guard = guard;
+        this.laggards = laggards;
         this.deletes = deletes;
         this.clock = clock;
         this.limit = limit;
@@ -138,6 +147,7 @@ final class Checkpointer {
 
     /** Returns the last checkpoint to forget now; null for none. */
     private @Nullable Checkpoint nextHorizon(long nowMillis) {
+        if (laggards.exist() && bytes() <= limit.lowest().dataBytes() / MEMORY_SHARE_FOR_LAGGARDS) return null;
         List<Checkpoint> cuts =
                 checkpoints.cuts().stream().filter(cut -> cut.id() <= settled).toList();
         boolean shortens = bytes() > maxBytes() && context.nowNanos - shortenedNanos >= context.settings.collectNanos();

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * missing updates are forgotten with their checkpoint, and in no other way.
  */
 final class Checkpoints {
+    Runnable onGapClosed = () -> {};
     private final OriginLogRegistry logs;
     private final Map<StateKey, Checkpoint> entries = new TreeMap<>(); // also those up to the horizon
     private final NavigableMap<Long, Checkpoint> passed = new TreeMap<>(); // by id, as is the next
@@ -26,6 +27,7 @@ final class Checkpoints {
     private volatile Horizon horizon = Horizon.NONE;
     private long newestDelete; // at least that of any remembered one
     private int retiredOrigins;
+    private long passedCount;
 
     Checkpoints(OriginLogRegistry logs) {
         this.logs = logs;
@@ -43,6 +45,18 @@ final class Checkpoints {
 
     boolean hasPassed(long id) {
         return passed.containsKey(id) || id == horizon.checkpoint();
+    }
+
+    /** Returns how many checkpoints this replica has ever passed. */
+    long passedCount() {
+        return passedCount;
+    }
+
+    /** Like {@link #hasPassed}, for an id from a {@link Stamp}. */
+    boolean hasPassedLowerHalf(int id) {
+        if (id == (int) horizon.id()) return true;
+        for (long own : passed.descendingKeySet()) if (id == (int) own) return true;
+        return false;
     }
 
     /** Returns the checkpoints whose versions it has yet to complete. */
@@ -135,6 +149,7 @@ final class Checkpoints {
                     || !next.retired().isCoveredBy(logs::isCompleted)) continue;
             oldest.remove();
             passed.put(next.id(), next);
+            passedCount++;
             list(next);
         }
     }
@@ -160,7 +175,7 @@ final class Checkpoints {
         List<Checkpoint> forgotten = List.copyOf(before.values());
         before.clear();
         CoverageProbe.CHECKPOINT_FORGOTTEN.hit();
-        for (Checkpoint checkpoint : forgotten) logs.closeGaps(checkpoint.gaps());
+        for (Checkpoint checkpoint : forgotten) logs.closeGaps(checkpoint.gaps(), onGapClosed);
         for (Checkpoint checkpoint : forgotten)
             for (int i = 0; i < checkpoint.retired().size(); i++) {
                 OriginLog log = logs.get(checkpoint.retired().origin(i));

@@ -35,7 +35,8 @@ final class HistoryGuard {
     // A replica that takes a peer's state holds nothing that was deleted before that peer's checkpoints.
     private final NavigableSet<Long> inherited = new TreeSet<>();
     private long resumedMillis;
-    private long behindMillis; // when it last lacked state as a newcomer or for an overflow; 0 once it has caught up
+    private long behindMillis; // when it last lacked state after a start, or for an overflow; 0 once it has caught up
+    private @Nullable Address source; // the last peer that had what it lacks
     private boolean hasHeardPeer;
     private boolean isFromDisk;
     private @Nullable HistoryPoll poll;
@@ -87,10 +88,14 @@ final class HistoryGuard {
             return false;
         }
         hasHeardPeer = true;
-        if (mayLackHistory() && !stamp.isResumed() && hasPassed(stamp.newest())) {
+        if (mayLackHistory() && !stamp.isResumed() && checkpoints.hasPassedLowerHalf(stamp.newest())) {
             resumedMillis = 0;
             behindMillis = 0;
-        } else if (behindMillis != 0 && !stamp.isResumed()) noteBehind();
+        }
+        if (mayLackHistory() && !stamp.isResumed()) {
+            source = from;
+            noteBehind();
+        } else if (from.equals(source)) source = null;
         return true;
     }
 
@@ -100,17 +105,16 @@ final class HistoryGuard {
                 && Math.abs(context.clock.wallMillis() - behindMillis) < StateSettings.MIN_SEPARATION_NANOS / 1_000_000;
     }
 
+    private boolean hasSource() {
+        return source != null && context.members.livePeers().contains(source);
+    }
+
     private void noteBehind() {
         behindMillis = Math.max(1, context.clock.wallMillis());
     }
 
     private boolean mayLackHistory() {
         return resumedMillis != 0 || behindMillis != 0;
-    }
-
-    private boolean hasPassed(int checkpoint) {
-        return checkpoint == (int) checkpoints.horizon().id()
-                || checkpoints.passed().keySet().stream().anyMatch(id -> checkpoint == id.intValue());
     }
 
     private boolean canMerge(Stamp stamp) {
@@ -138,6 +142,7 @@ final class HistoryGuard {
         if (awaitsGeneration != null) return;
         Lineage own = lineage();
         Lineage peer = handshake.lineage();
+        if (!peer.isBehind() && peer.resumedMillis() == 0 && peer.horizon().cluster() != 0) source = from;
         if (poll != null) poll.onReply(from, peer, own);
         if (own.canFollow(peer) || own.canJoin(peer) && !peer.canFollow(own)) {
             boolean isNew = own.horizon().id() != peer.horizon().id();
@@ -254,7 +259,7 @@ final class HistoryGuard {
         if (resumedMillis != 0
                 && checkpoints.passed().get(checkpoints.newest()) instanceof Checkpoint newest
                 && newest.wallMillis() > resumedMillis) resumedMillis = 0;
-        if (limit.hasOverflowed()) noteBehind();
+        if (limit.hasOverflowed() || behindMillis != 0 && hasSource()) noteBehind();
         else if (Horizon.millisOf(checkpoints.horizon().checkpoint()) > behindMillis)
             behindMillis = 0; // the source is gone
         updateStamp();

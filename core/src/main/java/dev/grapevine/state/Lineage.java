@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param passed the ids of the checkpoints that it may take as its horizon, ascending
  * @param resumedMillis see {@link HistoryGuard#resumedMillis}
- * @param isBehind whether it has yet to catch up as a newcomer, or has had no memory for all of the state
+ * @param isBehind whether it has yet to catch up since it started, or has had no memory for all of the state
  */
 record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean isBehind) {
     /** Returns whether this replica has the other's horizon, or has caught up with it. */

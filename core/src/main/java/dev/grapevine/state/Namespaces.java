@@ -19,7 +19,10 @@ public final class Namespaces {
     public static final String NODE_CHECKS = "node-checks";
 
     /** The key in node state under which a member announces its size limit. */
-    public static final String SIZE_LIMIT = "grapevine/state-limit";
+    static final String SIZE_LIMIT = "grapevine/state-limit";
+
+    /** The key in node state under which a member announces that it is catching up. */
+    static final String LAGGING = "grapevine/state-lag";
 
     /** The letters of all types. */
     static final String TYPES = "mlcs";
@@ -34,6 +37,15 @@ public final class Namespaces {
         if (key.isShared()) return isReserved(key.namespace(), 1);
         String name = key.name();
         return name.startsWith(SERVICE_PREFIX) || name.equals(NODE_CHECKS) || isReserved(name, 0);
+    }
+
+    /** Returns whether a key of node state is one in which a replica tells the others about itself. It is not persisted. */
+    public static boolean isAnnouncement(String name) {
+        return name.equals(SIZE_LIMIT) || name.equals(LAGGING);
+    }
+
+    static boolean isAnnouncement(StateKey key) {
+        return !key.isShared() && isAnnouncement(key.name());
     }
 
     private static boolean isReserved(String name, int from) {

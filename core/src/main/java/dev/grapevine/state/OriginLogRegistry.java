@@ -136,12 +136,13 @@ final class OriginLogRegistry {
     }
 
     /** Closes the gaps that are still as a checkpoint has listed them. */
-    void closeGaps(VersionVector gaps) {
+    void closeGaps(VersionVector gaps, Runnable onClosed) {
         for (int i = 0; i < gaps.size(); i++) {
             if (!(get(gaps.origin(i)) instanceof OriginLog log) || log.gapDigest() != gaps.version(i)) continue;
             CoverageProbe.GAP_CLOSED.hit();
             log.closeGap();
             onLogChanged(log);
+            onClosed.run();
         }
     }
 

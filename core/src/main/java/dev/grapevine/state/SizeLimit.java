@@ -38,17 +38,13 @@ final class SizeLimit {
         lowest = own;
     }
 
-    static boolean isAnnouncement(StateKey key) {
-        return !key.isShared() && key.name().equals(Namespaces.SIZE_LIMIT);
-    }
-
     /** Thread-safe. */
     Limit lowest() {
         return lowest;
     }
 
     void onReplaced(StateKey key, Entry after) {
-        if (!isAnnouncement(key)) return;
+        if (key.isShared() || !key.name().equals(Namespaces.SIZE_LIMIT)) return;
         byte[] value = after.latestValue();
         long bytes = value == null || value.length != Long.BYTES
                 ? 0

@@ -46,6 +46,9 @@ public sealed interface StateEvent extends Event {
      */
     record SetAside(Map<StateKey, Entry> entries, String reason, long atNanos) implements StateEvent {}
 
+    /** This node has stopped waiting for some updates of an ended process; see {@link Checkpoint}. */
+    record GapClosed() implements StateEvent {}
+
     /**
      * This node's values differed from those of replicas that have completed the same updates; see {@link Auditor}.
      *

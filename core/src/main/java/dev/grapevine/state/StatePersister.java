@@ -122,7 +122,7 @@ final class StatePersister {
     }
 
     private boolean isPersistent(StateKey key) {
-        return key.isShared() || key.owner().equals(self) && !SizeLimit.isAnnouncement(key);
+        return key.isShared() || key.owner().equals(self) && !Namespaces.isAnnouncement(key);
     }
 
     private static boolean isExpiring(Entry nodeState) {

@@ -77,6 +77,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final Expiry expiry;
     private final MajorityClock majorityClock;
     private final HistoryGuard history;
+    private final Laggards laggards;
     private final Audits audits;
     private final Checkpointer checkpointer;
     private @Nullable StateLoader loader; // until the last batch has arrived
@@ -138,9 +139,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         majorityClock = new MajorityClock(context, outbox);
         expiry = new Expiry(context, majorityClock);
         history = new HistoryGuard(context, outbox, reconciliation, waits, limit, scuttlebutt::begin, newGeneration);
-        checkpointer = new Checkpointer(context, history, lwwDeletes, majorityClock, limit);
+        laggards = new Laggards(context, limit);
+        checkpointer = new Checkpointer(context, history, laggards, lwwDeletes, majorityClock, limit);
         audits = new Audits(context, outbox, rounds, limit, this::complete);
         store.listener = this::onReplaced;
+        store.checkpoints.onGapClosed = () -> publish(new StateEvent.GapClosed());
     }
 
     /** Publishes {@link StateEvent.Persist} events from now on. */
@@ -160,6 +163,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         reconciliation.onReplaced(key, before, after);
         lwwDeletes.onReplaced(key, after);
         limit.onReplaced(key, after);
+        laggards.onReplaced(key, after);
         sets.onReplaced(key, after);
         if (CounterDeletes.counterOf(key) instanceof String namespace) counters.onDeleted(namespace);
         if (Namespaces.isCounter(key.namespace())) {
@@ -214,6 +218,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         sets.compact();
         if (store.repeatDeletes(context.sharedOrigin)) context.onLocalWrite(context.sharedOrigin);
         history.update();
+        laggards.announce();
         checkpointer.schedule();
         counters.update();
         if (!context.written.isEmpty()) spreadWrites(node);
@@ -277,7 +282,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     private void onMessage(Address from, Stamp stamp, StateMessage message) {
-        if (!(message instanceof StateMessage.Handshake) && !history.admits(from, stamp)) return;
+        if (!(message instanceof StateMessage.Handshake)) {
+            if (!history.admits(from, stamp)) return;
+            laggards.onStamp(from, stamp);
+        }
         switch (message) {
             case StateMessage.Handshake handshake -> history.onHandshake(from, handshake);
             case Summary summary -> scuttlebutt.onMessage(from, summary);
@@ -319,6 +327,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.listener = (key, before, after) -> lwwDeletes.onReplaced(key, after);
         activeLoader.fill(store, context.nodeStateOrigin);
         store.listener = this::onReplaced;
+        store.checkpoints.onGapClosed = () -> publish(new StateEvent.GapClosed());
         if (persister != null) persister.onRestored(activeLoader);
         expiry.onRestored();
         counters.onRestored();

@@ -66,7 +66,7 @@ final class VisibleEntries {
         if (after.isAbsent()) table.remove(rowId, key);
         else table.set(rowId, key, after);
         if (Checkpoint.isKey(key)) return;
-        if (before.hasValue() != after.hasValue() && !SizeLimit.isAnnouncement(key))
+        if (before.hasValue() != after.hasValue() && !Namespaces.isAnnouncement(key))
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
         if (before.hasSiblingsOf(after)
                 && (!hasDeadline || before.liveSiblings().equals(after.liveSiblings()))) return;

@@ -16,10 +16,15 @@ import dev.grapevine.ORSet;
 import dev.grapevine.PNCounter;
 import dev.grapevine.StateBackup;
 import dev.grapevine.WriteResult;
+import dev.grapevine.core.Effect;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Observer;
+import dev.grapevine.state.StateEvent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -161,8 +166,16 @@ class SeparationTest {
         crashWithAGap(2);
         cluster.runFor(ofMinutes(5));
         assertThat(cluster.node(0).state().status().tombstones()).isPositive();
+        List<Host> reported = new ArrayList<>();
+        cluster.simulation().onEvent(new Observer() {
+            @Override
+            public void performing(long atNanos, Host host, Effect effect) {
+                if (effect instanceof Effect.Publish(StateEvent.GapClosed())) reported.add(host);
+            }
+        });
         cluster.runFor(BEYOND.minusMinutes(4));
         assertThat(cluster.node(0).state().status().tombstones()).isZero();
+        assertThat(reported).containsExactlyInAnyOrder(cluster.host(0), cluster.host(1));
 
         cluster.await(cluster.start(2).initialSync());
         assertAllHave(0, "kept", "later");
@@ -367,7 +380,7 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
-    void aVolumeThatGetsOutOfDateWhileItCatchesUpGivesWayToTheMemberThatRanOn() {
+    void aVolumeThatReturnsJustInTimeIsMergedHoweverLongThatTakes() {
         start(ofMinutes(30));
         stop(1, 3, 4, 5);
         cluster.runFor(ofSeconds(40));
@@ -377,12 +390,11 @@ class SeparationTest {
         cluster.runFor(ofMinutes(30));
 
         cluster.simulation().bandwidth(cluster.host(0), 20_000);
-        cluster.start(2);
-        cluster.eventually(
-                "one gives way", ofMinutes(1), () -> !nodesThatSetAside().isEmpty());
+        cluster.await(cluster.start(2).initialSync(ofMinutes(3)));
+        cluster.runFor(ofSeconds(40));
 
-        assertThat(nodesThatSetAside()).containsExactly(2);
-        assertThat(map(0).get("meanwhile")).hasValue("v");
+        assertThat(nodesThatSetAside()).isEmpty();
+        assertThat(map(2).keys()).contains("meanwhile").isEqualTo(map(0).keys());
     }
 
     @Test
@@ -408,7 +420,7 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
-    void newcomersThatSyncSlowlyNeverOutvoteTheMemberWithAllTheData() {
+    void newcomersWhoseSyncOutlastsTheSeparationFinishIt() {
         start(ofSeconds(20));
         stop(0, 1, 2, 3, 4);
         for (int i = 0; i < 30; i++) map(5).put("k" + i, "x".repeat(100_000));
@@ -416,12 +428,42 @@ class SeparationTest {
         cluster.simulation().bandwidth(cluster.host(5), 40_000);
         cluster.start(0);
         cluster.start(1);
+        cluster.eventually(
+                "some keys arrive", ofSeconds(30), () -> !map(0).keys().isEmpty());
+        String deleted = map(0).keys().iterator().next();
+        map(5).remove(deleted);
 
-        cluster.always(
-                "it keeps its state", ofSeconds(90), () -> !nodesThatSetAside().contains(5));
+        cluster.await(cluster.node(0).initialSync(ofMinutes(4)));
+        cluster.await(cluster.node(1).initialSync(ofMinutes(1)));
+        cluster.runFor(ofSeconds(40));
 
-        cluster.simulation().bandwidth(cluster.host(5), 0);
-        cluster.eventually("they catch up", ofSeconds(60), () -> map(0).keys().size() == 32);
+        assertThat(nodesThatSetAside()).isEmpty();
+        for (int node : List.of(0, 1, 5))
+            assertThat(map(node).keys()).hasSize(31).doesNotContain(deleted);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @Tag("nightly")
+    void aMemberThatIsCatchingUpMayDoubleTheMemoryForDeletes(boolean fits) {
+        start(ofDays(4));
+        stop(0, 1, 3, 4, 5);
+        for (int i = 0; i < (fits ? 30 : 90); i++) map(2).put("k" + i, "x".repeat(100_000));
+        cluster.simulation().bandwidth(cluster.host(2), 200_000);
+        cluster.start(0);
+
+        // A heap of 64 MiB remembers a quarter of a million deletes.
+        int seconds = fits ? 20 : 40;
+        for (int tenth = 0; tenth < 10 * seconds; tenth++) {
+            for (int i = 0; i < 2_000; i++) map(2).remove(tenth + "-" + i);
+            cluster.runFor(ofMillis(100));
+        }
+        cluster.runFor(ofSeconds(20));
+        cluster.simulation().bandwidth(cluster.host(2), 0);
+        cluster.await(cluster.node(0).initialSync(ofMinutes(2)));
+
+        assertThat(nodesThatSetAside()).isEqualTo(fits ? List.of() : List.of(0));
+        assertThat(map(0).keys()).isEqualTo(map(2).keys());
     }
 
     @Test
@@ -491,6 +533,23 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
+    void oldVolumesThatHaveRunForACheckpointsIntervalCountAsASideThatKeptRunning() {
+        start(SEPARATION);
+        stop(2, 4, 5);
+        removeMalloryAndReplacePods(0);
+        cluster.runFor(BEYOND);
+        stop(0, 1, 3);
+
+        for (int node : new int[] {2, 4, 5}) cluster.start(node);
+        cluster.runFor(SEPARATION.dividedBy(64).plusSeconds(30));
+        cluster.start(3);
+        cluster.runFor(ofSeconds(30));
+
+        assertThat(nodesThatSetAside()).containsExactly(3);
+    }
+
+    @Test
+    @Tag("slow")
     void aFullStopDoesNotCountAsASeparation() {
         start(SEPARATION);
         stop(0, 1, 2, 5);
@@ -536,7 +595,7 @@ class SeparationTest {
         cluster.start(0);
         cluster.start(1);
         cluster.await(cluster.node(0).initialSync(ofMinutes(2)));
-        map(0).put("apart", "v");
+        cluster.await(cluster.await(map(0).put("apart", "v")).replicatedToAll()); // they count only each other
         cluster.runFor(ofMinutes(2));
 
         partition.heal();

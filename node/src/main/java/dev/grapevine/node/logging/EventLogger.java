@@ -191,6 +191,11 @@ public final class EventLogger {
                                 + cutOff.publisher().origin() + " no longer waits for it, so it may lose messages");
             case StateEvent.SetAside setAside -> warn(HealthReasons.setAside(setAside));
             case StateEvent.Diverged diverged -> warn(HealthReasons.diverged(diverged));
+            case StateEvent.GapClosed() ->
+                write(
+                        Level.WARN,
+                        "gave up on some writes of a process that has ended, since they have not arrived within maxSeparation:"
+                                + " wait for replication of writes that must survive a crash");
             case StateEvent.SiblingsDropped dropped ->
                 write(
                         Level.WARN,

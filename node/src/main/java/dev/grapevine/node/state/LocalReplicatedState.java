@@ -47,7 +47,7 @@ public record LocalReplicatedState(
                 codec,
                 key -> key.startsWith(Namespaces.SERVICE_PREFIX)
                         || key.equals(Namespaces.NODE_CHECKS)
-                        || key.equals(Namespaces.SIZE_LIMIT));
+                        || Namespaces.isAnnouncement(key));
     }
 
     /** Returns a view that includes the reserved keys. */

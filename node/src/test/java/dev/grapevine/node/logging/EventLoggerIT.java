@@ -15,6 +15,7 @@ import dev.grapevine.runtime.DatagramFilter;
 import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.stack.NodeEvent.LagChanged;
 import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.state.StateEvent;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
@@ -54,6 +55,12 @@ class EventLoggerIT {
         assertThat(next()).isEqualTo("INFO new members: b");
         assertThat(next()).isEqualTo("WARN b failed: no probe was answered (reported by c)");
         assertThat(next()).isEqualTo("WARN dropped 3 packets from 127.0.0.1:7946: encrypted with an unknown key");
+    }
+
+    @Test
+    void updatesThatAreGivenUpAreLogged() throws Exception {
+        logger.onEvent(new StateEvent.GapClosed());
+        assertThat(next()).startsWith("WARN gave up on some writes of a process that has ended");
     }
 
     @Test
