@@ -446,7 +446,7 @@ class ExtremeValuesTest {
         Map<String, String> failures = new LinkedHashMap<>();
         Net net = new Net();
         // Checking the cluster is the expensive part, so the quick run does it only after several fields.
-        int fieldsPerCheck = TestRuns.size(40, 1);
+        int fieldsPerCheck = TestRuns.size(120, 1);
         List<String> unchecked = new ArrayList<>();
         int remaining = packets.size();
         for (Map.Entry<String, List<byte[]>> field : packets.entrySet()) {

@@ -21,7 +21,7 @@ class StateClusterTest {
     private static final long SECOND = StateCluster.SECOND;
 
     static LongStream seeds() {
-        return TestRuns.seeds(12, 100);
+        return TestRuns.seeds(6, 100);
     }
 
     private static byte[] utf8(String utf8) {

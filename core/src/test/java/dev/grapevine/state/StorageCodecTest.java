@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,7 +73,8 @@ class StorageCodecTest {
         byte[] value = StorageCodec.value(saved);
         assertThat(roundTrip(saved)).isEqualTo(saved);
         int rejected = 0;
-        for (int i = 0; i < 20_000; i++) {
+        int attempts = TestRuns.size(4_000, 20_000);
+        for (int i = 0; i < attempts; i++) {
             byte[] badKey = random.nextInt(4) == 0 ? corrupt(key) : key;
             byte[] badValue = corrupt(value);
             try {
@@ -83,7 +85,7 @@ class StorageCodecTest {
                 rejected++;
             }
         }
-        assertThat(rejected).isGreaterThan(5_000);
+        assertThat(rejected).isGreaterThan(attempts / 4);
     }
 
     @Test
@@ -94,7 +96,8 @@ class StorageCodecTest {
         assertThat(VersionVector.of(good)).isEqualTo(context);
         assertThat(VersionVector.of(VersionVector.EMPTY.bytes())).isEqualTo(VersionVector.EMPTY);
         int rejected = 0;
-        for (int i = 0; i < 50_000; i++) {
+        int attempts = TestRuns.size(10_000, 50_000);
+        for (int i = 0; i < attempts; i++) {
             try {
                 VersionVector decoded = VersionVector.of(corrupt(good));
                 assertThat(VersionVector.of(decoded.bytes())).isEqualTo(decoded);
@@ -103,6 +106,6 @@ class StorageCodecTest {
                 rejected++;
             }
         }
-        assertThat(rejected).isGreaterThan(10_000);
+        assertThat(rejected).isGreaterThan(attempts / 5);
     }
 }

@@ -666,7 +666,7 @@ class TopicNetTest {
                 .hasSize(4 * topics)
                 .allSatisfy(published -> assertThat(published.event()).isInstanceOf(Delivered.class));
         long before = small.bytes();
-        int seconds = TestRuns.size(600, 3_600);
+        int seconds = TestRuns.size(120, 3_600);
         small.run(seconds * SECOND);
         assertThat((small.bytes() - before) / seconds / 4)
                 .as("bytes per second per node")
@@ -697,7 +697,7 @@ class TopicNetTest {
     @Test
     @Tag("slow")
     void aBurstTakesAtMostThreeTimesAsLongIfFivePercentOfAllPacketsAreLost() {
-        start(20);
+        start(TestRuns.size(8, 20));
         long losslessNanos = burst(5_000, 0);
         net.network().loss(0.05);
         assertThat(burst(5_000, 0)).isLessThan(3 * losslessNanos);

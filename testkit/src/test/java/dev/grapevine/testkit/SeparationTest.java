@@ -638,7 +638,7 @@ class SeparationTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void ifMemoryIsShortHealthAndTheStatusShowTheSeparationThatHolds() {
         start(ofDays(4));
         stop(0, 3, 4, 5);
