@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.testkit.guarantees.ExpiryWorkload.Appeared;
 import dev.grapevine.testkit.guarantees.ExpiryWorkload.Applied;
 import dev.grapevine.testkit.guarantees.ExpiryWorkload.Cache;
@@ -142,6 +143,16 @@ final class ExpiryInvariants {
                                 + (FASTEST_CLOCK - 1_000) * drifting));
     }
 
+    /** A reader that reaps a member forgets all of its node state, and fetches it anew if the member returns. */
+    private static boolean wasReaped(History history, Instance owner, Event<?> from, Event<?> to) {
+        var left = new MemberWorkload.Sees(owner.pod().name(), MembershipEvent.Kind.LEFT);
+        return history.events(MemberWorkload.Sees.class).stream()
+                .anyMatch(seen -> seen.instance() == to.instance()
+                        && seen.fact().equals(left)
+                        && seen.at() >= from.at()
+                        && seen.at() <= to.at());
+    }
+
     private static void neverRevived(History history, Checks checks) {
         Map<String, Write> writes = writes(history);
         Map<String, List<Event<Vanished>>> vanished = history.events(Vanished.class).stream()
@@ -160,6 +171,7 @@ final class ExpiryInvariants {
                                     > write.toMillis + write.put().ttlMillis() + ROUNDING_MILLIS)
                     .filter(gone -> gone.instance() == shown.instance()
                             || !isNodeState && isOnDisk(history, gone, shown.instance()))
+                    .filter(gone -> !isNodeState || !wasReaped(history, write.call.caller(), gone, shown))
                     .findFirst();
             checks.require(
                     before.isEmpty() || ColdStarts.excusesSetAside(history, checks),

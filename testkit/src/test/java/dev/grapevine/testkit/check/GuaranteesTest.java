@@ -37,6 +37,14 @@ class GuaranteesTest {
     }
 
     @Test
+    void theNodeStateOfAMemberThatWasReapedIsFetchedAnewThoughAWrongClockHadHiddenIt() {
+        new Checker()
+                .replay(
+                        "seed=1164926 members=3 expiry early-reaping clock-jump(1.568,1,4) clock-jump(0.018,1,6) shifting-partition(8.454,1,7)")
+                .assertPassed();
+    }
+
+    @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
         Guarantees.INVARIANTS.stream().map(Invariant::name).forEach(names::add);
