@@ -96,10 +96,8 @@ final class RingInvariants {
                 Tenure earlier = tenures.get(i - 1);
                 Tenure later = tenures.get(i);
                 if (later.since < earlier.from) continue; // a real process was slow to record it
-                boolean grows =
-                        earlier.owner == later.owner ? later.token >= earlier.token : later.token > earlier.token;
                 checks.require(
-                        grows
+                        grows(earlier, later)
                                 || Quorums.excusesTwoOwners(history, checks, later.from)
                                 || wasSecondOwner(history, checks, earlier, later, tenures.subList(0, i))
                                 || Quorums.excusesLowerToken(history, checks, earlier.from, later.from),
@@ -110,12 +108,15 @@ final class RingInvariants {
             }
     }
 
-    /** An owner may regain its token after the second ring, which rightly ran beside its own, has ended. */
+    private static boolean grows(Tenure earlier, Tenure later) {
+        return earlier.owner == later.owner ? later.token >= earlier.token : later.token > earlier.token;
+    }
+
+    /** The first ring goes on with its own tokens if a second one, which rightly ran beside it, ends before they meet. */
     private static boolean wasSecondOwner(
             History history, Checks checks, Tenure earlier, Tenure later, List<Tenure> before) {
         return before.stream()
-                        .anyMatch(first ->
-                                first.owner == later.owner && first.token <= later.token && first.covers(earlier.from))
+                        .anyMatch(first -> first != earlier && first.covers(earlier.from) && grows(first, later))
                 && Quorums.excusesTwoOwners(history, checks, earlier.from);
     }
 

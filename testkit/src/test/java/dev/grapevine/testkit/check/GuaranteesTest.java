@@ -45,6 +45,14 @@ class GuaranteesTest {
     }
 
     @Test
+    void theFirstRingKeepsItsTokensIfASecondOneEndsBeforeTheyMeet() {
+        new Checker()
+                .replay(
+                        "seed=873203 members=4 rings zones three-voters one-ring settle(0,0,0) partition-with-churn(4.503,38.708,2) rollout(5.392,1,4) settle(0,0,0) rollout(1.007,1,6)")
+                .assertPassed();
+    }
+
+    @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
         Guarantees.INVARIANTS.stream().map(Invariant::name).forEach(names::add);
