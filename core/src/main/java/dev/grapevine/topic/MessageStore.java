@@ -78,7 +78,7 @@ final class MessageStore {
         }
     }
 
-    /** Evicts the log's first batch. */
+    /** Evicts the log's first batch, after it has been delivered or reported as lost. */
     private void evict(PublisherLog log, boolean expired) {
         long number = log.retained.firstKey();
         // Batches older than an expired one have expired everywhere. When memory runs out, FIFO topics must skip them
@@ -88,7 +88,8 @@ final class MessageStore {
         if (skipGap && number > log.contiguousUpTo() + 1 && number <= log.contiguousUpTo() + context.maxAhead)
             skipGapUpTo(log, evicted.data.start());
         if (!expired) CoverageProbe.BATCH_EVICTED_EARLY.hit();
-        if (log.incomplete.remove(number) != null) {
+        // One that has only just arrived can be the log's first, if it fills a gap.
+        if (log.incomplete.remove(number) != null || !evicted.isDelivered) {
             evicted.isGivenUp = true;
             deliver(log, number);
         }

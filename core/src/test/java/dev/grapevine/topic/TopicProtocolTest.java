@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -905,6 +906,18 @@ class TopicProtocolTest {
         receive(C, ahead, 0);
         receive(C, Batches.gone(REMOTE, Batches.end(5), 0, 0), 0);
         assertThat(sends(receive(D, ahead, 0), Want.class, D)).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RELIABLE", "FIFO"})
+    void aBatchThatFillsAGapIsDeliveredThoughTheFullBufferEvictsItAtOnce(Guarantee guarantee) {
+        PublisherId publisher = new PublisherId("o", 9, guarantee, 60_000);
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        for (long number : new long[] {2, 3, 1}) {
+            Batch large = Batches.single(number, new byte[800_000]);
+            effects.addAll(receive(B, new Payload(publisher.key(), publisher, 0, 0, true, large), 0));
+        }
+        assertThat(sequences(effects)).containsExactlyInAnyOrder(1L, 2L, 3L);
     }
 
     @Test
