@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 
 /** Scheduled jobs. */
 final class JobInvariants {
@@ -101,13 +102,21 @@ final class JobInvariants {
                         wrongSince.values().stream().mapToDouble(at -> at),
                         sessions.stream().flatMapToDouble(session -> DoubleStream.of(session.from, session.to)))
                 .filter(at -> at <= until)
-                .map(at -> sessions.stream()
-                        .filter(session -> session.covers(at))
-                        .mapToInt(session ->
-                                wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
-                        .average()
-                        .orElse(0))
+                // A member that leaves gives up its lease first, and its clock counts until the epoch ends.
+                .flatMap(at -> DoubleStream.of(
+                        shareOfWrong(sessions.stream().filter(session -> session.covers(at)), wrongSince, at),
+                        shareOfWrong(sessions.stream().filter(session -> session.covers(at) || isLeaving(session, at)), wrongSince, at)))
                 .max()
+                .orElse(0);
+    }
+
+    private static boolean isLeaving(Tenure session, double at) {
+        return session.owner.stoppedAt() <= session.to && session.to <= at && at < session.owner.endedAt();
+    }
+
+    private static double shareOfWrong(Stream<Tenure> sessions, Map<Integer, Double> wrongSince, double at) {
+        return sessions.mapToInt(session -> wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
+                .average()
                 .orElse(0);
     }
 
