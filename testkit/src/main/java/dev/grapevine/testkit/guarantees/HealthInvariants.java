@@ -221,7 +221,8 @@ final class HealthInvariants {
             List<Kind> kinds = alarms.fact().kinds().stream()
                     .filter(kind -> kind.feature() != Feature.NETWORK)
                     // That option comes with bursts that are larger than the buffer, so the loss is real.
-                    .filter(kind -> kind != Kind.MESSAGES_LOST || !history.setup().has(Option.SMALL_TOPIC_BUFFER))
+                    .filter(kind ->
+                            kind != Kind.MESSAGES_LOST || !history.setup().has(Option.SMALL_TOPIC_BUFFER))
                     .toList();
             if (kinds.isEmpty() && instance.isReady() && instance.readyAt() <= at) started.add(instance);
             boolean isOrdinary = started.contains(instance)

@@ -105,7 +105,10 @@ final class JobInvariants {
                 // A member that leaves gives up its lease first, and its clock counts until the epoch ends.
                 .flatMap(at -> DoubleStream.of(
                         shareOfWrong(sessions.stream().filter(session -> session.covers(at)), wrongSince, at),
-                        shareOfWrong(sessions.stream().filter(session -> session.covers(at) || isLeaving(session, at)), wrongSince, at)))
+                        shareOfWrong(
+                                sessions.stream().filter(session -> session.covers(at) || isLeaving(session, at)),
+                                wrongSince,
+                                at)))
                 .max()
                 .orElse(0);
     }
@@ -115,7 +118,8 @@ final class JobInvariants {
     }
 
     private static double shareOfWrong(Stream<Tenure> sessions, Map<Integer, Double> wrongSince, double at) {
-        return sessions.mapToInt(session -> wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
+        return sessions.mapToInt(
+                        session -> wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
                 .average()
                 .orElse(0);
     }

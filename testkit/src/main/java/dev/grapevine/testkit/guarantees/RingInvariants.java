@@ -115,8 +115,7 @@ final class RingInvariants {
     /** The first ring goes on with its own tokens if a second one, which rightly ran beside it, ends before they meet. */
     private static boolean wasSecondOwner(
             History history, Checks checks, Tenure earlier, Tenure later, List<Tenure> before) {
-        return before.stream()
-                        .anyMatch(first -> first != earlier && first.covers(earlier.from) && grows(first, later))
+        return before.stream().anyMatch(first -> first != earlier && first.covers(earlier.from) && grows(first, later))
                 && Quorums.excusesTwoOwners(history, checks, earlier.from);
     }
 

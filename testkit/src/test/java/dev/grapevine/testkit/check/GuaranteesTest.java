@@ -55,7 +55,8 @@ class GuaranteesTest {
     @Test
     void theWrongClockOfAMemberThatIsLeavingCountsTowardsAMajority() {
         new Checker()
-                .replay("seed=873501 members=3 jobs shared-machines settle(0,0,0) change-settings(0.002,1,2) clock-jump(0.013,1,3)")
+                .replay(
+                        "seed=873501 members=3 jobs shared-machines settle(0,0,0) change-settings(0.002,1,2) clock-jump(0.013,1,3)")
                 .assertPassed();
     }
 
