@@ -73,7 +73,7 @@ final class ReplicationWaits {
             throw new CommandRejectedException(RejectionReason.CONFLICT, SET_ASIDE);
         Origin origin = context.originFor(command.key());
         long lastVersion = context.store.visibleVersion(origin);
-        // The writes of an earlier generation were renumbered.
+        // The writes of an earlier generation have new versions.
         long version = command.version() == 0 || command.runId() != origin.runId() ? lastVersion : command.version();
         int members = command.members();
         if (version > lastVersion) throw new IllegalArgumentException("unknown write: version " + version);
@@ -118,7 +118,7 @@ final class ReplicationWaits {
         });
     }
 
-    /** Moves the waits to this node's new origins, under which it has renumbered its writes. */
+    /** Moves the waits to this node's new origins, under which its writes have new versions. */
     void onNewOrigins() {
         List<WaitQueue> old = List.copyOf(queues.values());
         queues.clear();

@@ -78,6 +78,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final MajorityClock majorityClock;
     private final HistoryGuard history;
     private final Laggards laggards;
+    private final VersionRefuter refuter;
     private final Audits audits;
     private final Checkpointer checkpointer;
     private @Nullable StateLoader loader; // until the last batch has arrived
@@ -85,6 +86,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private List<Effect<StateMessage>> effects = new ArrayList<>();
     private int persistIndex; // in effects
     private boolean started;
+    private boolean hasJoinedOthers;
     private long checkedLogs; // how many had been created when all origins were last checked
 
     /**
@@ -112,7 +114,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         outbox = new Outbox(context, effect -> effects.add(effect));
         rounds = new GossipRounds(context);
         Runnable newGeneration = () -> effects.add(new Effect.NewGeneration<>());
-        var refuter = new VersionRefuter(context, newGeneration);
+        refuter = new VersionRefuter(context, newGeneration);
         followers = new Followers(context, outbox);
         spreader = new WriteSpreader(context, outbox, followers);
         limit = new SizeLimit(context);
@@ -193,6 +195,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         persistIndex = effects.size();
         long logsBefore = store.logs.hash();
         refreshMembers(input, node);
+        hasJoinedOthers |= !context.isJoining && context.view.size() > 1;
         switch (input) {
             case Input.Received(Address from, StateMessage.Stamped(Stamp stamp, StateMessage message)) ->
                 onMessage(from, stamp, message);
@@ -496,7 +499,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         context.nodeStateOrigin = new Origin(before.node(), generation, false);
         Origin oldSharedOrigin = context.sharedOrigin;
         context.sharedOrigin = new Origin(before.node(), generation, true);
-        store.renumber(oldSharedOrigin, context.sharedOrigin);
+        // A newcomer may have had the generation of an earlier process. Peers then ignore its versions, as after a forgery.
+        if (!hasJoinedOthers || refuter.hasGivenUp(oldSharedOrigin)) store.renumber(oldSharedOrigin, context.sharedOrigin);
+        else store.takeOver(oldSharedOrigin, context.sharedOrigin);
         for (KeyedEntry saved : store.renumberNodeState(context.nodeStateOrigin, localValues))
             store.replace(saved.key(), store.entryOf(saved.key()), saved.entry());
         waits.onNewOrigins();

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -327,12 +328,24 @@ public final class StateStore {
      * Renumbers the values of {@code oldOrigin}, another origin of this node, as new versions of {@code localOrigin}.
      */
     void renumber(Origin oldOrigin, Origin localOrigin) {
+        rewrite(oldOrigin, localOrigin, (entry, first) -> entry.renumbered(oldOrigin, localOrigin, first));
+    }
+
+    /**
+     * Gives each key of {@code oldOrigin} a new version of {@code localOrigin}, so that whoever has completed that has the
+     * key's entry. The values keep their versions, and so a concurrent delete still removes them.
+     */
+    void takeOver(Origin oldOrigin, Origin localOrigin) {
+        rewrite(oldOrigin, localOrigin, (entry, version) -> entry.with(localOrigin, version));
+    }
+
+    private void rewrite(Origin oldOrigin, Origin localOrigin, BiFunction<Entry, Long, Entry> change) {
         OriginLog log = logs.get(oldOrigin);
         if (log == null) return;
         for (StateKey key : keysAfter(log, 0, Integer.MAX_VALUE)) {
             CoverageProbe.WRITES_RENUMBERED.hit();
             long first = nextVersion(localOrigin);
-            write(localOrigin, key, entry -> entry.renumbered(oldOrigin, localOrigin, first));
+            write(localOrigin, key, entry -> change.apply(entry, first));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.internal.Backoff;
+import org.jspecify.annotations.Nullable;
 
 /** Refutes claims of versions that this node never wrote, because of which all nodes would ignore its next writes. */
 final class VersionRefuter {
@@ -12,10 +13,16 @@ final class VersionRefuter {
     private final Runnable newGeneration;
     private long refutedNanos = Long.MIN_VALUE / 2;
     private int repeats;
+    private @Nullable Origin givenUp;
 
     VersionRefuter(ReplicaContext context, Runnable newGeneration) {
         this.context = context;
         this.newGeneration = newGeneration;
+    }
+
+    /** Returns whether a forgery is why the process leaves the generation of this shared origin. */
+    boolean hasGivenUp(Origin shared) {
+        return shared.equals(givenUp);
     }
 
     /** Returns whether the version is forged. If so, renumbers this node's values above it, with backoff. */
@@ -31,6 +38,7 @@ final class VersionRefuter {
         repeats = elapsedNanos < 8 * backoffNanos ? repeats + 1 : 0;
         refutedNanos = context.nowNanos;
         if (version > MAX_REFUTED_VERSION) {
+            givenUp = context.sharedOrigin;
             newGeneration.run(); // too few versions are left above it
         } else {
             context.store.renumber(localOrigin, version);
