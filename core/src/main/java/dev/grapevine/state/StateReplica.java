@@ -499,8 +499,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         context.nodeStateOrigin = new Origin(before.node(), generation, false);
         Origin oldSharedOrigin = context.sharedOrigin;
         context.sharedOrigin = new Origin(before.node(), generation, true);
-        // A newcomer may have had the generation of an earlier process. Peers then ignore its versions, as after a forgery.
-        if (!hasJoinedOthers || refuter.hasGivenUp(oldSharedOrigin)) store.renumber(oldSharedOrigin, context.sharedOrigin);
+        // A newcomer may have had the generation of an earlier process. Peers then ignore its versions, as after a
+        // forgery.
+        if (!hasJoinedOthers || refuter.hasGivenUp(oldSharedOrigin))
+            store.renumber(oldSharedOrigin, context.sharedOrigin);
         else store.takeOver(oldSharedOrigin, context.sharedOrigin);
         for (KeyedEntry saved : store.renumberNodeState(context.nodeStateOrigin, localValues))
             store.replace(saved.key(), store.entryOf(saved.key()), saved.entry());

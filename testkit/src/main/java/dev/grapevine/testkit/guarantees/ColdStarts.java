@@ -7,7 +7,9 @@ import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Lifecycle;
+import dev.grapevine.testkit.history.Pod;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the moments at which the documentation allows members to go on without the data of earlier ones. */
 final class ColdStarts {
@@ -55,6 +57,29 @@ final class ColdStarts {
     static boolean wasSetAside(History history) {
         return history.events(MemberWorkload.Alarms.class).stream()
                 .anyMatch(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE));
+    }
+
+    /** Returns whether a disk of a later installation has arrived after this time, in a cluster that had started from an older one. */
+    static boolean laterInstallationArrived(History history, double from) {
+        for (Instance arrival : history.instances()) {
+            if (arrival.startedAt() < from || !(lastUser(history, arrival) instanceof Instance later)) continue;
+            for (Instance first : history.instances().subList(later.id() + 1, arrival.id()))
+                if (first.startedAt() > later.endedAt()
+                        && lastUser(history, first) instanceof Instance older
+                        && history.events(Lifecycle.Ready.class).stream()
+                                .anyMatch(ready -> ready.at() > older.endedAt()
+                                        && ready.at() < later.endedAt()
+                                        && isCold(history, ready))) return true;
+        }
+        return false;
+    }
+
+    /** Returns the process that had this one's disk before it; null for none. */
+    private static @Nullable Instance lastUser(History history, Instance process) {
+        for (Instance earlier : history.instances().subList(0, process.id()).reversed())
+            if (earlier.pod().disk() != Pod.NO_DISK
+                    && earlier.pod().disk() == process.pod().disk()) return earlier;
+        return null;
     }
 
     static boolean excusesSetAside(History history, Checks checks) {
