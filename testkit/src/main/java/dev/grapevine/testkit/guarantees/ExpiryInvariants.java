@@ -109,7 +109,10 @@ final class ExpiryInvariants {
                                     .map(clock)
                                     .distinct()
                                     .count()
-                            > 1;
+                            > 1
+                    || history.instances().stream()
+                            .anyMatch(other -> latestClock(history, other, from, gone.at()) >= deadline
+                                    && hasReapedAllOtherHosts(history, other, from, gone.at()));
             checks.require(
                     isDue || ColdStarts.excusesSetAside(history, checks),
                     gone.at(),
@@ -117,6 +120,15 @@ final class ExpiryInvariants {
                     () -> write.put().value() + " ended "
                             + (deadline - gone.fact().wallMillis()) + " ms early on " + gone.instance());
         }
+    }
+
+    /** To itself, such a member is a cluster on one host, whose clock decides. */
+    private static boolean hasReapedAllOtherHosts(History history, Instance member, double from, double to) {
+        List<Instance> others = history.instances().stream()
+                .filter(other -> other.pod().machine() != member.pod().machine())
+                .filter(other -> other.startedAt() <= from && other.endedAt() >= to)
+                .toList();
+        return !others.isEmpty() && others.stream().allMatch(other -> hasReaped(history, member, other, from, to));
     }
 
     /** Returns a time that the wall clock of a process has not passed in a period; 0 if it did not run then. */
@@ -143,14 +155,11 @@ final class ExpiryInvariants {
                                 + (FASTEST_CLOCK - 1_000) * drifting));
     }
 
-    /** A reader that reaps a member forgets all of its node state, and fetches it anew if the member returns. */
-    private static boolean wasReaped(History history, Instance owner, Event<?> from, Event<?> to) {
-        var left = new MemberWorkload.Sees(owner.pod().name(), MembershipEvent.Kind.LEFT);
+    private static boolean hasReaped(History history, Instance member, Instance other, double from, double to) {
+        var left = new MemberWorkload.Sees(other.pod().name(), MembershipEvent.Kind.LEFT);
         return history.events(MemberWorkload.Sees.class).stream()
-                .anyMatch(seen -> seen.instance() == to.instance()
-                        && seen.fact().equals(left)
-                        && seen.at() >= from.at()
-                        && seen.at() <= to.at());
+                .anyMatch(seen ->
+                        seen.instance() == member && seen.fact().equals(left) && seen.at() >= from && seen.at() <= to);
     }
 
     private static void neverRevived(History history, Checks checks) {
@@ -171,7 +180,9 @@ final class ExpiryInvariants {
                                     > write.toMillis + write.put().ttlMillis() + ROUNDING_MILLIS)
                     .filter(gone -> gone.instance() == shown.instance()
                             || !isNodeState && isOnDisk(history, gone, shown.instance()))
-                    .filter(gone -> !isNodeState || !wasReaped(history, write.call.caller(), gone, shown))
+                    // A reader that reaps a member forgets its node state, and fetches it anew if the member returns.
+                    .filter(gone -> !isNodeState
+                            || !hasReaped(history, shown.instance(), write.call.caller(), gone.at(), shown.at()))
                     .findFirst();
             checks.require(
                     before.isEmpty() || ColdStarts.excusesSetAside(history, checks),
