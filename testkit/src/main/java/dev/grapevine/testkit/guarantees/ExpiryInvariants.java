@@ -247,11 +247,20 @@ final class ExpiryInvariants {
         for (Call<Cache> write : history.calls(Cache.class))
             checks.require(
                     write.failure()
-                            .filter(failure -> failure.message().contains("quota"))
-                            .isEmpty(),
+                                    .filter(failure -> failure.message().contains("quota"))
+                                    .isEmpty()
+                            || unexpiredDuring(history, write) >= ExpiryWorkload.CACHE_CAPACITY,
                     write.invokedAt(),
                     write.operation().key(),
                     write::toString);
+    }
+
+    private static long unexpiredDuring(History history, Call<Cache> write) {
+        return history.calls(Cache.class).stream()
+                .filter(other -> other.succeeded()
+                        && other.invokedAt() <= write.endedAt()
+                        && other.endedAt() + ExpiryWorkload.CACHED_SECONDS >= write.invokedAt())
+                .count();
     }
 
     /** Returns the completed writes by value. */

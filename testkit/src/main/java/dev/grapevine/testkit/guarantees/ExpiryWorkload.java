@@ -30,8 +30,12 @@ final class ExpiryWorkload implements Workload {
     private static final String CACHE = "cache";
     private static final int CACHED_BYTES = 1_000;
 
-    /** Far more than the values of a second take. */
     private static final long QUOTA_BYTES = 16 * CACHED_BYTES;
+
+    /** How many values the quota has room for, with 300 bytes of overhead each. Usually far fewer are unexpired. */
+    static final long CACHE_CAPACITY = QUOTA_BYTES / (CACHED_BYTES + 300);
+
+    static final double CACHED_SECONDS = 0.5;
 
     /** Every sample reads all values, so the permanent ones are few. */
     private static final int RIVALS = 16;
@@ -95,7 +99,7 @@ final class ExpiryWorkload implements Workload {
                     () -> instance.node()
                             .state()
                             .lwwMap(CACHE, Codec.BYTES)
-                            .put(key, new byte[CACHED_BYTES], Duration.ofMillis(500)));
+                            .put(key, new byte[CACHED_BYTES], Duration.ofMillis((long) (1_000 * CACHED_SECONDS))));
         }
         if (random.nextInt(3) > 0) return;
         Kind kind = instance.pick(List.of(Kind.values()));
