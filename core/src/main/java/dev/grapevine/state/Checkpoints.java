@@ -9,6 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -24,6 +25,7 @@ final class Checkpoints {
     private final Map<StateKey, Checkpoint> entries = new TreeMap<>(); // also those up to the horizon
     private final NavigableMap<Long, Checkpoint> passed = new TreeMap<>(); // by id, as is the next
     private final NavigableMap<Long, Checkpoint> awaited = new TreeMap<>();
+    private final NavigableSet<Long> inherited = new TreeSet<>();
     private volatile Horizon horizon = Horizon.NONE;
     private long newestDelete; // at least that of any remembered one
     private int retiredOrigins;
@@ -41,6 +43,17 @@ final class Checkpoints {
     /** Returns the checkpoints that this replica has passed, by id. */
     NavigableMap<Long, Checkpoint> passed() {
         return Collections.unmodifiableNavigableMap(passed);
+    }
+
+    /** Notes what a peer had passed when this replica began to take its state. It holds nothing that was deleted before. */
+    void inherit(List<Long> ids) {
+        inherited.clear();
+        inherited.addAll(ids);
+    }
+
+    /** Returns the {@linkplain #inherit inherited} checkpoints after the horizon, ascending. */
+    List<Long> inherited() {
+        return List.copyOf(inherited);
     }
 
     boolean hasPassed(long id) {
@@ -169,6 +182,7 @@ final class Checkpoints {
     /** Takes another horizon, and forgets the checkpoints up to it. */
     void setHorizon(Horizon next) {
         horizon = next;
+        inherited.headSet(next.checkpoint(), true).clear();
         awaited.headMap(next.checkpoint(), true).clear();
         Map<Long, Checkpoint> before = passed.headMap(next.checkpoint(), true);
         if (before.isEmpty()) return;

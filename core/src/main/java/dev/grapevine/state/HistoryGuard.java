@@ -9,7 +9,6 @@ import dev.grapevine.state.StateMessage.OriginVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -32,8 +31,6 @@ final class HistoryGuard {
     private final SizeLimit limit;
     private final Consumer<Address> exchange;
     private final Runnable newGeneration;
-    // A replica that takes a peer's state holds nothing that was deleted before that peer's checkpoints.
-    private final NavigableSet<Long> inherited = new TreeSet<>();
     private long resumedMillis;
     private long behindMillis; // when it last lacked state after a start, or for an overflow; 0 once it has caught up
     private @Nullable Address source; // the last peer that had what it lacks
@@ -133,7 +130,7 @@ final class HistoryGuard {
     }
 
     private Lineage lineage() {
-        Set<Long> passed = new TreeSet<>(inherited);
+        Set<Long> passed = new TreeSet<>(checkpoints.inherited());
         passed.addAll(checkpoints.passed().keySet());
         return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, behindMillis != 0);
     }
@@ -170,8 +167,7 @@ final class HistoryGuard {
     private void join(Lineage peer) {
         resumedMillis = peer.resumedMillis();
         noteBehind();
-        inherited.clear();
-        inherited.addAll(peer.passed());
+        checkpoints.inherit(peer.passed());
         setHorizon(peer.horizon());
         poll = null;
     }
@@ -274,7 +270,6 @@ final class HistoryGuard {
 
     private void updateStamp() {
         Horizon horizon = checkpoints.horizon();
-        if (!inherited.isEmpty()) inherited.headSet(horizon.checkpoint(), true).clear();
         if (horizon.cluster() != 0) outbox.stamp = Stamp.of(horizon, checkpoints.newest(), mayLackHistory());
     }
 

@@ -25,6 +25,7 @@ final class StateLoader {
     private KeyedEntry previous = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
     private boolean intact = true;
     private Horizon horizon = Horizon.NONE;
+    private List<Long> inherited = List.of();
 
     StateLoader(String self) {
         this.self = self;
@@ -57,7 +58,11 @@ final class StateLoader {
                         StateKey.nodeState(self, StorageCodec.nodeStateName(key)),
                         StorageCodec.nodeState(key[0], value));
             case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
-            case StorageCodec.HORIZON -> horizon = Horizon.NONE.visitFields(Fields.reader(ByteBuffer.wrap(value)));
+            case StorageCodec.HORIZON -> {
+                ByteBuffer bytes = ByteBuffer.wrap(value);
+                horizon = Horizon.NONE.visitFields(Fields.reader(bytes));
+                if (bytes.hasRemaining()) inherited = Checkpoint.visitIds(List.of(), Fields.reader(bytes));
+            }
             default -> deletions.add(new StorageRecord(key, null));
         }
     }
@@ -95,6 +100,7 @@ final class StateLoader {
     /** Fills an empty store. The node state gets new versions from {@code localOrigin}. */
     void fill(StateStore store, Origin localOrigin) {
         Snapshot shared = snapshot();
+        if (intact) store.checkpoints.inherit(inherited);
         store.checkpoints.setHorizon(horizon);
         shared.fill(store);
         new Snapshot(

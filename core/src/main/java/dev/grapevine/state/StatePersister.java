@@ -47,7 +47,12 @@ final class StatePersister {
     }
 
     private StorageRecord horizon() {
-        return StorageCodec.singleton(StorageCodec.HORIZON, store.checkpoints.horizon()::visitFields);
+        Horizon horizon = store.checkpoints.horizon();
+        List<Long> inherited = store.checkpoints.inherited();
+        return StorageCodec.singleton(StorageCodec.HORIZON, out -> {
+            horizon.visitFields(out);
+            if (!inherited.isEmpty()) Checkpoint.visitIds(inherited, out);
+        });
     }
 
     void onReplaced(StateKey key, Entry before, Entry after) {

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * <li>{@code t}: the same for a value with a deadline, whose 8 bytes precede it. A name has one of the two records.
  * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has two numbers: updates
  *     are complete up to the first, and tombstones were collected up to the second.
- * <li>{@code h}: the {@link Horizon}, in wire format.
+ * <li>{@code h}: the {@link Horizon} in wire format, followed by the list of {@linkplain Checkpoints#inherited inherited} checkpoints if there are any.
  * </ul>
  *
  * <p>A later release may add types, and append fields to the values that do not end with the application's bytes.

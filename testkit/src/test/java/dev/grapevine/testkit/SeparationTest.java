@@ -468,6 +468,33 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
+    void aNewcomerThatCrashesDuringItsSyncIsMergedThoughTheHorizonHasMoved() {
+        cluster.settings(i -> Grapevine.builder("n" + i)
+                .dataDirectory(directory.resolve("n" + i))
+                .maxSeparation(ofMinutes(2)));
+        cluster.seedProvider(self ->
+                cluster.up().stream().map(node -> node.address().toString()).toList());
+        stop(1, 2, 3, 4, 5);
+        cluster.await(cluster.node(0).initialSync(ofMinutes(1)));
+        for (int i = 0; i < 10; i++) map(0).put("k" + i, "x".repeat(100_000));
+        cluster.runFor(ofMinutes(3));
+        cluster.simulation().bandwidth(cluster.host(0), 40_000);
+        cluster.start(1);
+        cluster.eventually(
+                "some keys arrive", ofSeconds(30), () -> !map(1).keys().isEmpty());
+        cluster.await(cluster.node(1).state().flush());
+        cluster.crash(1);
+        cluster.simulation().bandwidth(cluster.host(0), 0);
+        cluster.runFor(ofSeconds(30));
+
+        cluster.await(cluster.start(1).initialSync());
+
+        assertThat(nodesThatSetAside()).isEmpty();
+        assertThat(map(1).keys()).hasSize(10);
+    }
+
+    @Test
+    @Tag("slow")
     void aMemberThatLosesOnlyDeletesSaysSoToo() {
         start(ofSeconds(20));
         Fault partition = cluster.partition(1);
