@@ -10,6 +10,7 @@ import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ final class CounterCompactor {
             new TreeSet<>(); // includes the namespaces of all counters that have a next step
     private final Set<String> crowded =
             new TreeSet<>(); // those that may get one when a member goes, or the horizon moves
+    private final Set<StateKey> foldedTwice = new TreeSet<>(); // see CounterState.noteEarlierFolds
     private Watches.@Nullable Watch watch;
     private long nextCompareNanos;
     private long horizon; // when the candidates were last chosen
@@ -50,9 +52,26 @@ final class CounterCompactor {
 
     /** Called after every input. */
     void update() {
+        if (!foldedTwice.isEmpty()) noteEarlierFolds();
         if (horizon == store.checkpoints.horizon().id()) return;
         horizon = store.checkpoints.horizon().id();
         onViewChanged();
+    }
+
+    /** This loses nothing, and so needs no agreement. It must not wait for one, since this side may be a minority. */
+    private void noteEarlierFolds() {
+        for (StateKey key : List.copyOf(foldedTwice)) {
+            if (!store.hasSeen(store.entryOf(key).context())) continue;
+            apply(earlierFolds(key.namespace()));
+            foldedTwice.remove(key);
+        }
+    }
+
+    private List<Compaction> earlierFolds(String namespace) {
+        Map<StateKey, Entry> entries = CounterState.entries(store, namespace);
+        return CounterState.of(entries).stream()
+                .flatMap(view -> view.noteEarlierFolds(entries).stream())
+                .toList();
     }
 
     void onReplaced(StateKey key, Entry before, Entry after) {
@@ -61,6 +80,11 @@ final class CounterCompactor {
                         || store.visible.usage.collectionBytes(key) == StateUsage.bytes(key, after))) return;
         candidates.add(key.namespace());
         schedule(context.settings.collectNanos());
+        if (after.siblings().stream()
+                .anyMatch(sibling -> CounterRun.isLedger(sibling)
+                        && before.siblings().stream().noneMatch(sibling::isCopyOf)))
+            for (Compaction step : earlierFolds(key.namespace()))
+                foldedTwice.add(Objects.requireNonNull(step.base()).key());
     }
 
     /** Sets a counter's value aside if the entry that has just arrived takes changes away from it. */

@@ -85,6 +85,14 @@ final class CounterLedger {
         lines.values().removeIf(line -> line.foldedMillis <= watermark);
     }
 
+    /** Returns whether this ledger knows of an earlier fold for one of the other's lines. */
+    boolean hasEarlierFoldThan(CounterLedger other) {
+        for (Map.Entry<Long, Line> theirs : other.lines.entrySet())
+            if (lines.get(theirs.getKey()) instanceof Line own
+                    && own.firstFoldedMillis < theirs.getValue().firstFoldedMillis) return true;
+        return false;
+    }
+
     /** Returns whether another ledger's line is in the sum, perhaps without this one having heard of its later fold. */
     private boolean hasSummed(long run, Line line) {
         return line.firstFoldedMillis <= watermark && !lines.containsKey(run);

@@ -5,6 +5,7 @@ import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,15 @@ record CounterRun(
         } catch (MalformedPacketException | NumberFormatException e) {
             return null;
         }
+    }
+
+    /** Returns the ledger of each value of an entry that {@link #of} has accepted. */
+    static List<CounterLedger> ledgersIn(Entry entry) {
+        return entry.siblings().stream()
+                .filter(CounterRun::isLedger)
+                .map(sibling -> CounterLedger.read(
+                        ByteBuffer.wrap(sibling.value().bytes()).position(1)))
+                .toList();
     }
 
     /** Returns whether an entry has its first write and no ledger. */

@@ -156,6 +156,19 @@ public final class CounterState {
     }
 
     /**
+     * Returns the steps that tell each ledger of the earlier folds of its lines, which were made on another side of a
+     * partition. When that side turns them into its sum, nothing else would show that they are the same lines.
+     */
+    List<Compaction> noteEarlierFolds(Map<StateKey, Entry> entries) {
+        return undeleted.stream()
+                .filter(run -> run.ledger() != null)
+                .filter(run -> CounterRun.ledgersIn(entries.getOrDefault(run.key(), Entry.ABSENT)).stream()
+                        .anyMatch(ledger::hasEarlierFoldThan))
+                .map(run -> new Compaction(List.of(), run, ledger))
+                .toList();
+    }
+
+    /**
      * Returns the next step, which is safe only if all live members arrive at the same. Then each has the ledger that
      * replaces the deleted entries.
      *

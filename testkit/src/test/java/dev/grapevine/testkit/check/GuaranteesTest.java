@@ -60,6 +60,15 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Both sides fold the same runs. One sums its lines up while the other, which has both ledgers, is a minority. */
+    @Test
+    void runsThatWereFoldedTwiceCountOnceAfterOneSideHasSummedThem() {
+        new Checker()
+                .replay(
+                        "seed=1197892 members=4 counters disks early-reaping short-separation pause(0.154,7.596,2) rollout(0.003,13.042,3) shifting-partition(2.379,5.215,4) shifting-partition(5.232,3.311,6) shifting-partition(3.585,17.524,7)")
+                .assertPassed();
+    }
+
     @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
