@@ -219,8 +219,11 @@ final class LedgerInvariants {
         long before = history.disturbances(0, at, Cause.CRASH, Cause.LEAVE).stream()
                 .filter(end -> end.cause() == Cause.CRASH || Quorums.wasSeparated(history, end.from(), end.to()))
                 .mapToLong(crash -> history.instances().stream()
-                        .filter(instance -> instance.wasAwake(crash.from() + History.SETTLING, at)
-                                || instance.startedAt() <= crash.from() && instance.endedAt() >= crash.from())
+                        .filter(instance -> instance.startedAt() <= crash.from() + History.SETTLING
+                                && instance.endedAt() >= crash.from())
+                        .filter(instance -> instance.startedAt() <= crash.from()
+                                || instance.stoppedAt() > at
+                                || instance.stoppedAt() == instance.endedAt())
                         .count())
                 .max()
                 .orElse(0);
