@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.internal.Backoff;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Refutes claims of versions that this node never wrote, because of which all nodes would ignore its next writes. */
@@ -22,7 +23,7 @@ final class VersionRefuter {
 
     /** Returns whether a forgery is why the process leaves the generation of this shared origin. */
     boolean hasGivenUp(Origin shared) {
-        return shared.equals(givenUp);
+        return Objects.equals(shared, givenUp);
     }
 
     /** Returns whether the version is forged. If so, renumbers this node's values above it, with backoff. */
