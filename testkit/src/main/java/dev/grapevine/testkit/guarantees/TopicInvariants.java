@@ -15,6 +15,7 @@ import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.testkit.history.Setup.Option;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -115,6 +116,10 @@ final class TopicInvariants {
             streams.computeIfAbsent(
                             List.of(published.instance(), published.fact().topic()), stream -> new ArrayList<>())
                     .add(published);
+        // The futures of one batch may complete in any order.
+        for (List<Event<Published>> stream : streams.values())
+            stream.sort(Comparator.<Event<Published>>comparingDouble(Event::at)
+                    .thenComparingLong(published -> published.fact().sequence()));
         for (Instance subscriber : history.running())
             for (List<Event<Published>> stream : streams.values()) {
                 List<Boolean> got = stream.stream()
