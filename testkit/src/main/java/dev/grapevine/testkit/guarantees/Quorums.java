@@ -117,7 +117,7 @@ final class Quorums {
         double since = history.lastHealthy(at);
         if (!wasSeparated(history, since, at)) return false;
         List<Instance> recent = recentParticipants(history, at).toList();
-        boolean hasWaited = hasWaitedForSeeds(history, at);
+        boolean hasWaited = hasWaitedForSeeds(history, at) || haveReapedBeforeAnyRingRan(history, since, at);
         boolean hasSurplus = recent.stream().map(Instance::name).distinct().count()
                 > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
         boolean hasNoArbiter =
@@ -150,6 +150,12 @@ final class Quorums {
                                 history.setup().reapFailedAfter());
         return recentParticipants(history, at)
                 .anyMatch(instance -> instance.startedAt() >= since && instance.startedAt() + timeout <= at);
+    }
+
+    /** Members that have met, but still waited for their seeds, know nothing of a ring once they have reaped each other. */
+    private static boolean haveReapedBeforeAnyRingRan(History history, double since, double at) {
+        return at - since >= ColdStarts.CLOCK_RATE * history.setup().reapFailedAfter()
+                && history.events(Claims.Holds.class).stream().noneMatch(holds -> holds.at() <= since);
     }
 
     private static boolean mayHaveMissedTheRing(History history, Instance newcomer) {
