@@ -330,7 +330,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.listener = (key, before, after) -> lwwDeletes.onReplaced(key, after);
         activeLoader.fill(store, context.nodeStateOrigin);
         store.listener = this::onReplaced;
-        store.checkpoints.onGapClosed = () -> publish(new StateEvent.GapClosed());
         if (persister != null) persister.onRestored(activeLoader);
         expiry.onRestored();
         counters.onRestored();
