@@ -5,6 +5,7 @@ import dev.grapevine.coordination.Coordination;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
@@ -32,6 +33,12 @@ class CoordinationAutoConfiguration {
         Coordination group = new GroupFactory(node, properties, context).open();
         startup.onOpened(group);
         return group;
+    }
+
+    @Bean
+    @ConditionalOnClass(name = "net.javacrumbs.shedlock.core.LockProvider")
+    static SchedulerThreads grapevineSchedulerThreads() {
+        return new SchedulerThreads();
     }
 
     @Bean

@@ -41,7 +41,8 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
 
     /**
      * Takes the lock if it is free. It waits up to 30 s for a failover, but beyond a second no longer than a {@code lockAtLeastFor}:
-     * after that, a free lock does not show that nobody has run the task.
+     * after that, a free lock does not show that nobody has run the task. Meanwhile the starter gives a scheduler bean a
+     * spare thread for its other tasks.
      *
      * @throws LockException if the group is not available, with what is missing
      */
@@ -56,7 +57,7 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
 
     private static <T> T await(CompletableFuture<T> future) {
         try {
-            return future.join();
+            return SchedulerThreads.join(future);
         } catch (CompletionException e) {
             throw new LockException(Objects.requireNonNullElse(e.getCause(), e));
         }
@@ -68,7 +69,7 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
                 reserve(configuration.getLockAtLeastFor());
                 return expireAfter(configuration.getLockAtMostFor());
             } catch (RuntimeException e) {
-                lease.close();
+                unlock();
                 throw e;
             }
         }
@@ -95,7 +96,7 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
 
         @Override
         public void unlock() {
-            lease.close();
+            await(lease.release());
         }
     }
 }

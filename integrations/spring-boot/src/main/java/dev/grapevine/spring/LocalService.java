@@ -53,13 +53,21 @@ final class LocalService {
 
     /** Returns 0 until the web server has started. */
     int port() {
-        return Objects.requireNonNullElse(
-                properties.port(), environment.getProperty("local.server.port", Integer.class, 0));
+        return Objects.requireNonNullElse(properties.port(), serverPort());
+    }
+
+    /** Returns the port on which the web server listens, whatever clients are told; 0 without a server. */
+    int serverPort() {
+        return environment.getProperty("local.server.port", Integer.class, 0);
     }
 
     /** Returns an empty string for the node's address. */
     String address() {
-        if (properties.address() != null) return properties.address();
+        return Objects.requireNonNullElseGet(properties.address(), this::serverAddress);
+    }
+
+    /** Returns an empty string if the web server listens on all addresses. */
+    String serverAddress() {
         String bound = environment.getProperty("server.address", "");
         return bound.matches("[0.:\\[\\]]*") ? "" : bound; // a wildcard, in any spelling
     }
@@ -72,7 +80,7 @@ final class LocalService {
         return metadata;
     }
 
-    private boolean hasSsl() {
+    boolean hasSsl() {
         boolean isConfigured = Stream.of("bundle", "key-store", "certificate")
                 .anyMatch(key -> environment.containsProperty("server.ssl." + key));
         return environment.getProperty("server.ssl.enabled", Boolean.class, isConfigured);

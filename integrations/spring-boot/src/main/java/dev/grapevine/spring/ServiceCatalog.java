@@ -58,9 +58,14 @@ final class ServiceCatalog implements AutoCloseable {
 
     /** Returns whether the instances have changed. */
     private synchronized boolean refresh(String name) {
-        List<Instance> healthy = node.services().healthy(name).stream()
+        List<Instance> all = node.services().find(name).stream()
                 .filter(instance -> instance.service().port().isPresent())
                 .toList();
+        List<Instance> healthy = all.stream()
+                .filter(instance -> instance.health() == Service.Health.PASSING)
+                .toList();
+        if (healthy.isEmpty())
+            healthy = all.stream().filter(ServiceCatalog::mayBeOverloaded).toList();
         // A suspect has just missed a probe. Avoiding it costs little, unless it is all there is.
         List<Instance> alive = healthy.stream()
                 .filter(instance -> instance.node().status() == Status.ALIVE)
@@ -72,6 +77,12 @@ final class ServiceCatalog implements AutoCloseable {
                         .toList();
         List<ServiceInstance> before = now.isEmpty() ? byName.remove(name) : byName.put(name, now);
         return !now.equals(Objects.requireNonNullElse(before, List.of()));
+    }
+
+    private static boolean mayBeOverloaded(Instance instance) {
+        return instance.health() == Service.Health.WARNING
+                && Service.Health.of(instance.nodeChecks()) == Service.Health.PASSING
+                && StatusCheck.passesButForServer(instance.service());
     }
 
     private boolean isInOwnZone(ServiceInstance instance) {

@@ -15,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class ServiceRegistrar
     private final LocalService local;
     private final RegistrationProperties properties;
     private final Supplier<String> health;
+    private final BooleanSupplier server;
     private final ScheduledExecutorService checker = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("grapevine-health-check").factory());
     private final List<Runnable> registrationListeners = new CopyOnWriteArrayList<>();
@@ -58,6 +60,7 @@ final class ServiceRegistrar
     private boolean wasRegistered;
     private String status = StatusCheck.UP;
     private @Nullable String healthStatus; // null until it has been checked since the application became ready
+    private boolean isServerSilent;
     private @Nullable Service registered; // what the node has accepted
     private int failures; // in a row
     private boolean isRetryScheduled;
@@ -70,8 +73,16 @@ final class ServiceRegistrar
         this.local = local;
         this.properties = properties;
         this.health = properties.healthCheckInterval().isZero() ? () -> StatusCheck.UP : health;
+        this.server = properties.healthCheckInterval().isZero()
+                ? () -> true
+                : new WebServerProbe(local, properties.healthCheckTimeout())::answers;
         this.isWanted = local.isAutoRegistered();
-        node.services().onChange(changed -> removeRestored(StatusCheck::isAutomatic));
+        node.services().onChange(this::onServiceChanged);
+    }
+
+    private synchronized void onServiceChanged(String name) {
+        removeRestored(StatusCheck::isAutomatic);
+        if (isServerSilent && name.equalsIgnoreCase(local.name())) publish();
     }
 
     LocalService local() {
@@ -128,8 +139,10 @@ final class ServiceRegistrar
     private void checkHealth() {
         if (!isAvailable() || local.service().isEmpty()) return;
         String now = health.get();
+        boolean answers = server.getAsBoolean();
         synchronized (this) {
             if (isAvailable()) healthStatus = now;
+            isServerSilent = !answers;
             publish();
         }
     }
@@ -140,6 +153,7 @@ final class ServiceRegistrar
         next = isWanted && isAvailable() && healthStatus != null
                 ? next.with(StatusCheck.ofHealth(healthStatus)).with(StatusCheck.ofOperator(status))
                 : null;
+        if (next != null && isServerSilent) next = next.with(StatusCheck.ofSilentServer(hasHealthyPeer()));
         if (Objects.equals(next, registered)) return;
         try {
             write(next).join(); // brief, since control data never waits for other members
@@ -153,6 +167,11 @@ final class ServiceRegistrar
         wasRegistered = true;
         registered = next;
         failures = 0;
+    }
+
+    private boolean hasHealthyPeer() {
+        return node.services().healthy(local.name()).stream()
+                .anyMatch(instance -> !instance.node().name().equals(node.name()));
     }
 
     private CompletableFuture<WriteResult> write(@Nullable Service service) {

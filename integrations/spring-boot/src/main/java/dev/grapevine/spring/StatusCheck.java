@@ -12,6 +12,7 @@ final class StatusCheck {
     static final String DOWN = "DOWN";
     private static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
     private static final String HEALTH = "Actuator health";
+    private static final String SERVER = "server";
 
     private StatusCheck() {}
 
@@ -19,6 +20,20 @@ final class StatusCheck {
     static Check ofHealth(String status) {
         boolean fails = status.equals(DOWN) || status.equals(OUT_OF_SERVICE);
         return new Check("health", HEALTH, fails ? Health.CRITICAL : Health.PASSING, status);
+    }
+
+    /**
+     * The check of a web server that does not answer. If no other instance is healthy either, the cause may be an overload, which
+     * turning all clients away would make an outage. It is then only a warning.
+     */
+    static Check ofSilentServer(boolean hasHealthyPeer) {
+        return new Check(SERVER, "Web server", hasHealthyPeer ? Health.CRITICAL : Health.WARNING, DOWN);
+    }
+
+    /** Returns whether nothing is wrong with the service, except perhaps that its web server does not answer. */
+    static boolean passesButForServer(Service service) {
+        return service.checks().stream()
+                .allMatch(check -> check.health() == Health.PASSING || check.id().equals(SERVER));
     }
 
     /** @param status as returned by {@link #parse} */

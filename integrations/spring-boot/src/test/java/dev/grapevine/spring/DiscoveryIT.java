@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -197,6 +201,38 @@ class DiscoveryIT {
         } finally {
             never.complete(true);
         }
+    }
+
+    @Test
+    void anInstanceWhoseServerHangsIsOfferedOnlyWhileNoOtherIsHealthy() throws IOException {
+        AtomicReference<CompletableFuture<Boolean>> upstream = new AtomicReference<>(ANSWER.get());
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setExecutor(exchange -> upstream.get().thenRun(exchange));
+        server.start();
+        try {
+            start(
+                    "spring.application.name=orders",
+                    "local.server.port=" + server.getAddress().getPort(),
+                    "grapevine.registration.health-check-timeout=300ms");
+            far.services().register(Service.named("orders").port(2));
+            awaitChosen(8080, 2);
+
+            upstream.set(new CompletableFuture<>());
+            awaitChosen(2);
+            await().untilAsserted(() -> assertThat(healthOfOrders()).containsOnly(Service.Health.PASSING, Service.Health.CRITICAL));
+            far.services().deregister("orders");
+            awaitChosen(8080);
+            await().untilAsserted(() -> assertThat(healthOfOrders()).containsExactly(Service.Health.WARNING));
+
+            upstream.get().complete(true);
+            awaitHealthy("orders", 1);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    private Stream<Service.Health> healthOfOrders() {
+        return near.services().find("orders").stream().map(instance -> instance.health());
     }
 
     @Test
