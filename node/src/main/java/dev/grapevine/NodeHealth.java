@@ -101,12 +101,18 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         CACHE_UNRELIABLE(Feature.CACHES, "grapevine members --addr ADDRESS"),
         /** For 20 s a member of a coordination group has not responded, so locks, jobs and rate limits wait for it. */
         COORDINATION_STALLED(Feature.COORDINATION, "grapevine rings --addr ADDRESS"),
-        /** A scheduled job has been due for longer than its misfire threshold, and for at least 20 s. */
+        /** A scheduled job has been due for longer than its misfire threshold and 20 s, has been retried for an hour, or waits for clocks that were set back. */
         JOB_OVERDUE(Feature.COORDINATION, "grapevine jobs --addr ADDRESS"),
-        /** The last run of a scheduled job has thrown an exception, and will not be retried. */
+        /** A run of a scheduled job on this node takes far longer than usual. */
+        JOB_STUCK(Feature.COORDINATION, "jcmd PID Thread.print"),
+        /** An occurrence of a scheduled job has failed for good, or was lost, timed out, cancelled or skipped, and no run has succeeded since. */
         JOB_FAILING(Feature.COORDINATION, "grapevine jobs --addr ADDRESS"),
-        /** For 20 s a rate limiter has kept failing open or closed. */
+        /** This node has held a lock for longer than expected, a minute by default, and others have asked for it. */
+        LOCK_STUCK(Feature.COORDINATION, "grapevine locks --addr ADDRESS"),
+        /** For 20 s a rate limiter has kept deciding without the owners of its keys, or has lacked memory. */
         RATE_LIMIT_FAILING(Feature.COORDINATION, "grapevine limits --addr ADDRESS"),
+        /** Another member has a job with another schedule or other options, or a rate limiter with another limit. */
+        DEFINITIONS_DIFFER(Feature.COORDINATION, "grapevine health --all --addr ADDRESS"),
         /** Another listener than a subscriber has kept events waiting for 20 s, or has lost some in the last 40 s. */
         LISTENER_STALLED(Feature.NODE, "jcmd PID Thread.print"),
         /** In the last 40 s a {@link Codec} has rejected a value or a message. */

@@ -39,13 +39,14 @@ public final class Coordination {
     private final Jobs jobs;
     private final Election.Registry elections = new Election.Registry();
     private final LimiterStatistics statistics = new LimiterStatistics();
+    private volatile boolean isApplicationReady = true;
 
     private Coordination(Grapevine node, String name, Ring ring) {
         runner = new GroupRunner(node, name, ring);
         jobs = new Jobs(runner);
         runner.start();
         node.onHealthCheck(statistics);
-        node.onHealthCheck(new GroupHealth(runner, jobs));
+        node.onHealthCheck(new GroupHealth(runner, jobs, this::updateReadiness));
     }
 
     /**
@@ -91,6 +92,23 @@ public final class Coordination {
                                 + runner.ring.unavailableReason().orElse("this node does not take part in its ring"),
                         List.of());
         });
+    }
+
+    /**
+     * Sets whether the application can do its work; it can by default. A member that is not ready starts no job, and does not {@linkplain
+     * DistributedLock#onElected lead}, while another can. Runs that are under way go on. The member is not ready either while
+     * its node is {@linkplain dev.grapevine.NodeHealth#isReady not}.
+     */
+    public void setReady(boolean isReady) {
+        isApplicationReady = isReady;
+        runner.run(this::updateReadiness);
+    }
+
+    private void updateReadiness(GroupMachine machine) {
+        boolean isReady = isApplicationReady && !ExtensionHost.of(runner.node).isUnready();
+        if (isReady == machine.isReady()) return;
+        machine.setReady(isReady);
+        elections.onReadinessChanged(machine);
     }
 
     /** Returns the group's scheduled jobs. */

@@ -21,21 +21,33 @@ import org.jspecify.annotations.Nullable;
  * survives the failure of any member but its holder, and is free 1.1 lease times after that has crashed.
  *
  * <pre>{@code
- * try (Lease lease = group.lock("invoice-7").acquire(Duration.ofSeconds(10)).join()) {
- *     database.write("invoice-7", result, lease.fencingToken());
- * }
+ * group.lock("invoice-7")
+ *         .withLock(Duration.ofSeconds(10), lease -> database.write("invoice-7", result, lease.fencingToken()))
+ *         .join();
  * }</pre>
  *
  * <p>It is <b>not reentrant</b>: a second acquisition waits for the first, whichever thread makes it. Waiters are served in the
  * order of their arrival, except across a change of the ring. A lock that nobody holds or waits for takes no memory.
  *
- * <p>Futures fail with {@link RejectedException} if the node is leaving, or holds and waits for 32,768 locks. Cancel one that you
- * abandon: the lock is then released as soon as it is granted. A {@code get} that times out or is interrupted does that for you.
- * Immutable and thread-safe.
+ * <p>Futures fail with {@link RejectedException} if the node is leaving, or holds and waits for 32,768 locks. Immutable and thread-safe.
  */
 public final class DistributedLock {
     /** The member that holds or has {@linkplain Lease#reserve reserved} a lock. */
     public record Holder(String member, long fencingToken) {}
+
+    /** What to do while the lock is held. It may block, and must have finished when it returns. */
+    @FunctionalInterface
+    public interface Work {
+        /** Does the work, and passes the lease's fencing token to whatever it writes to. */
+        void run(Lease lease) throws Exception;
+    }
+
+    /** Like {@link Work}, with a result. */
+    @FunctionalInterface
+    public interface Computation<T extends @Nullable Object> {
+        /** Does the work, and returns its result. */
+        T call(Lease lease) throws Exception;
+    }
 
     private final GroupRunner runner;
     private final Election.Registry elections;
@@ -65,7 +77,30 @@ public final class DistributedLock {
     }
 
     /**
-     * Waits for the lock.
+     * Waits for the lock, does the work on another thread, and releases the lock. If the lease is lost, that thread is interrupted.
+     * The future may be abandoned: the lock is released in any case, and the work does not start if the future has already ended.
+     *
+     * @param timeout for the wait, positive. To limit the work, begin it with {@link Lease#expireAfter}
+     * @return fails like {@link #acquire}, with a {@link LeaseLostException} if the lease was lost before the work had ended, and
+     *     otherwise with what the work has thrown
+     */
+    public CompletableFuture<Void> withLock(Duration timeout, Work work) {
+        Objects.requireNonNull(work, "work must not be null");
+        return this.<@Nullable Void>callWithLock(timeout, lease -> {
+            work.run(lease);
+            return null;
+        });
+    }
+
+    /** Like {@link #withLock}, for work that has a result. */
+    public <T extends @Nullable Object> CompletableFuture<T> callWithLock(Duration timeout, Computation<T> work) {
+        return new LockedWork<>(runner, Objects.requireNonNull(work, "work must not be null")).start(acquire(timeout));
+    }
+
+    /**
+     * Waits for the lock, which the caller must release. The grant is given back if nobody would get it, because the future was
+     * cancelled, a {@code get} has timed out or was interrupted, or all stages that depend on it have ended, as by {@code orTimeout}.
+     * A stage that ends after the grant can still drop the lease, which {@link #withLock} rules out.
      *
      * @param timeout positive; it includes the round trip
      * @return fails with a {@link ClusterTimeoutException} that names the holder, or what else is in the way
@@ -115,7 +150,8 @@ public final class DistributedLock {
     /**
      * Stands for election: waits for the lock, and calls the listener each time that this node gets it. The term lasts until the
      * lease is released, which is how a leader steps down, or {@linkplain Lease#onLost lost}. The node stands again once the term
-     * has ended and the listener has returned. The listener may block. If it throws, the leader steps down.
+     * has ended and the listener has returned. The listener may block. If it throws, the leader steps down. A member that is
+     * not {@linkplain Coordination#setReady ready} leads only while no ready one stands.
      *
      * @return closing it withdraws, and ends a term like a loss. A node that leaves does so by itself
      */
@@ -151,7 +187,7 @@ public final class DistributedLock {
             lease = granted;
             record("ok");
             call.end(future -> {
-                if (!future.complete(ifGranted.apply(granted))) granted.revoke();
+                if (!future.complete(ifGranted.apply(granted))) granted.revoke("nobody was waiting for it");
             });
         }
 
@@ -170,6 +206,11 @@ public final class DistributedLock {
         @Override
         public void onLost() {
             runner.later(Objects.requireNonNull(lease)::lose);
+        }
+
+        @Override
+        public void onRevoked() {
+            runner.later(Objects.requireNonNull(lease)::loseToOperator);
         }
 
         private void record(String outcome) {

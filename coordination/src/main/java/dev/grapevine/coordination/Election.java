@@ -3,6 +3,7 @@ package dev.grapevine.coordination;
 import dev.grapevine.Subscription;
 import dev.grapevine.coordination.engine.Acquisition;
 import dev.grapevine.coordination.engine.Failure;
+import dev.grapevine.coordination.engine.GroupMachine;
 import dev.grapevine.core.RejectionReason;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -36,6 +37,11 @@ final class Election implements Acquisition.Listener {
             };
         }
 
+        /** Called during an input of the machine. */
+        void onReadinessChanged(GroupMachine machine) {
+            for (Election election : List.copyOf(open)) election.onReadinessChanged(machine);
+        }
+
         void withdrawAll() {
             List.copyOf(open).forEach(Election::withdraw);
         }
@@ -47,6 +53,7 @@ final class Election implements Acquisition.Listener {
     private @Nullable Acquisition acquisition;
     private @Nullable Lease lease;
     private boolean hasWithdrawn;
+    private boolean isReady;
 
     private Election(GroupRunner runner, String lock, Consumer<? super Lease> listener) {
         this.runner = runner;
@@ -57,14 +64,43 @@ final class Election implements Acquisition.Listener {
     private void stand() {
         runner.run(machine -> {
             lease = null;
-            if (!hasWithdrawn) acquisition = machine.locks().acquire(lock, Acquisition.Mode.WAIT, Long.MAX_VALUE, this);
+            if (!hasWithdrawn) request(machine);
         });
+    }
+
+    private void request(GroupMachine machine) {
+        isReady = machine.isReady();
+        acquisition = machine.locks()
+                .acquire(lock, isReady ? Acquisition.Mode.WAIT : Acquisition.Mode.STANDBY, Long.MAX_VALUE, this);
+    }
+
+    private void onReadinessChanged(GroupMachine machine) {
+        isReady = machine.isReady();
+        if (acquisition == null || hasWithdrawn) return;
+        if (lease != null) machine.locks().askIfWanted(acquisition);
+        else if (machine.locks().release(acquisition)) request(machine);
+    }
+
+    @Override
+    public void onWanted() {
+        Lease term = Objects.requireNonNull(lease);
+        if (!isReady)
+            runner.spawn(() -> {
+                if (term.revoke("it is not ready, and another member is"))
+                    LOG.info("{} steps down as the leader of {}, because it is not ready", runner.node.name(), lock);
+            });
+    }
+
+    @Override
+    public void onRevoked() {
+        runner.later(Objects.requireNonNull(lease)::loseToOperator);
     }
 
     private void withdraw() {
         runner.run(machine -> {
             hasWithdrawn = true;
-            if (lease != null) runner.later(lease::revoke);
+            Lease term = lease;
+            if (term != null) runner.later(() -> term.revoke("its member has withdrawn from the election"));
             else if (acquisition != null) machine.locks().release(acquisition);
         });
     }
@@ -74,6 +110,7 @@ final class Election implements Acquisition.Listener {
         CompletableFuture<Void> ended = runner.driver.promise();
         Lease term = new Lease(runner, lock, granted, () -> ended.complete(null));
         lease = term;
+        granted.expectNoEnd();
         runner.spawn(() -> lead(term, ended));
     }
 
@@ -84,9 +121,9 @@ final class Election implements Acquisition.Listener {
         } catch (RuntimeException e) {
             LOG.error(
                     "{} steps down as the leader of {}, because its listener has failed", runner.node.name(), lock, e);
-            term.revoke();
+            term.revoke("its listener has failed");
         } catch (Error e) {
-            term.revoke();
+            term.revoke("its listener has failed");
             throw e;
         } finally {
             ended.runAfterBothAsync(interval, this::stand, runner.driver.executor());

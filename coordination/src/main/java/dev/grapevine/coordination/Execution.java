@@ -1,49 +1,51 @@
 package dev.grapevine.coordination;
 
+import dev.grapevine.Subscription;
 import dev.grapevine.coordination.engine.JobRecord;
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
 
 /** One run of a task on this node, which another thread can cancel. */
 final class Execution implements JobRun {
     private final GroupRunner runner;
+    private final String job;
     private final JobRecord.Attempt attempt;
     private final long session;
-    private @Nullable Thread thread; // guarded by this
-    private boolean isCancelled; // guarded by this
+    private final Cancellation cancellation;
+    private volatile boolean hasLostLease;
 
-    Execution(GroupRunner runner, JobRecord.Attempt attempt, long session) {
+    Execution(GroupRunner runner, String job, JobRecord.Attempt attempt, long session) {
         this.runner = runner;
+        this.job = job;
         this.attempt = attempt;
         this.session = session;
+        cancellation = new Cancellation(runner.driver);
     }
 
     /** Runs the task on this thread. Returns false if the run was cancelled before. */
     boolean run(Job.Task task) throws Exception {
-        synchronized (this) {
-            if (isCancelled()) return false;
-            thread = Thread.currentThread();
-        }
-        try {
+        if (isCancelled() || !cancellation.enter()) return false;
+        Subscription binding = ThreadBindings.bind(List.of(this::check));
+        try (binding) {
             task.run(this);
             return true;
         } finally {
-            synchronized (this) {
-                thread = null;
-                Thread.interrupted();
-            }
+            cancellation.exit();
         }
     }
 
-    synchronized void cancel() {
-        isCancelled = true;
-        if (thread != null) runner.driver.interrupt(thread);
+    private void check() {
+        if (isCancelled()) throw new LeaseLostException(this + " of job " + job + " was cancelled", null);
+    }
+
+    void cancel() {
+        cancellation.cancel();
     }
 
     @Override
-    public synchronized boolean isCancelled() {
-        isCancelled |= !runner.hasSession(session);
-        return isCancelled;
+    public boolean isCancelled() {
+        if (!runner.hasSession(session)) hasLostLease = true;
+        return hasLostLease || cancellation.isCancelled();
     }
 
     @Override

@@ -83,6 +83,12 @@ record GroupExtension(Coordination group, GroupRunner runner, LimiterStatistics 
             case TRIGGER -> group.jobs().trigger(job);
             case PAUSE -> group.jobs().pause(job);
             case RESUME -> group.jobs().resume(job);
+            case CANCEL -> group.jobs().cancel(job);
         };
+    }
+
+    @Override
+    public boolean release(String lock, long token) {
+        return runner.apply(machine -> machine.locks().revoke(lock, token));
     }
 }

@@ -5,17 +5,20 @@ import dev.grapevine.coordination.engine.GroupMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
-/** Reports silent members, a failing arbiter, and jobs that are overdue or fail. It looks once a second, so that reading health never waits. */
+/** Reports silent members, a failing arbiter, stuck locks, and the faults of jobs. It looks once a second, so that reading health never waits. */
 final class GroupHealth implements NodeHealth.Check {
     /** Longer than a failover takes. */
     static final Duration STALL = Duration.ofSeconds(20);
 
     private final GroupRunner runner;
     private final Jobs jobs;
+    private final Consumer<GroupMachine> everySecond;
     private volatile List<NodeHealth.Reason> reasons = List.of();
 
-    GroupHealth(GroupRunner runner, Jobs jobs) {
+    GroupHealth(GroupRunner runner, Jobs jobs, Consumer<GroupMachine> everySecond) {
+        this.everySecond = everySecond;
         this.runner = runner;
         this.jobs = jobs;
     }
@@ -26,6 +29,7 @@ final class GroupHealth implements NodeHealth.Check {
     }
 
     private List<NodeHealth.Reason> find(GroupMachine machine) {
+        everySecond.accept(machine);
         List<NodeHealth.Reason> found = new ArrayList<>();
         List<String> silent = machine.silentMembers();
         if (!silent.isEmpty())
@@ -42,7 +46,13 @@ final class GroupHealth implements NodeHealth.Check {
                         List.of(runner.ring.name()),
                         "this member starts no run of " + job + " of group " + runner.group
                                 + ", since it cannot keep its record: " + job.storeError())));
-        for (Job job : jobs.own()) job.addReasons(machine.jobs(), found);
+        for (Job job : jobs.own()) found.addAll(job.reasons(machine.jobs()));
+        for (String lock : machine.locks().stuck())
+            found.add(new NodeHealth.Reason(
+                    NodeHealth.Kind.LOCK_STUCK,
+                    List.of(lock),
+                    "this member has held lock " + lock + " for longer than expected, and others have asked for it:"
+                            + " take a thread dump, and end the hold with 'grapevine locks release'"));
         return found;
     }
 

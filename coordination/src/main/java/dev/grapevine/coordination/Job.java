@@ -38,6 +38,7 @@ public final class Job {
     private final GroupRunner runner;
     private final String name;
     private final JobOptions options;
+    private final String definition;
     private final Task task;
     private final Consumer<Job> onStopped;
     private final JobMachine machine;
@@ -55,6 +56,7 @@ public final class Job {
         this.runner = runner;
         this.name = name;
         this.options = options;
+        definition = abbreviate(schedule + ", " + options);
         this.task = task;
         this.onStopped = onStopped;
         machine = table.add(
@@ -65,7 +67,8 @@ public final class Job {
                         JobPolicy.Misfire.valueOf(options.misfire().name()),
                         options.misfireThreshold().toMillis(),
                         options.retries(),
-                        options.retryDelay().toMillis()),
+                        options.retryDelay().toMillis(),
+                        options.timeout().map(Duration::toMillis).orElse(Long.MAX_VALUE)),
                 new Events());
     }
 
@@ -85,8 +88,7 @@ public final class Job {
         runner.run(group -> machine.stop());
         return runner.until(group -> !machine.isRunning(), grace.isZero() ? Duration.ofNanos(1) : grace)
                 .thenCompose(hasEnded -> {
-                    Execution running = execution;
-                    if (!hasEnded && running != null) running.cancel();
+                    runner.run(group -> machine.cancel(JobRecord.Outcome.LOST, "it stopped before the run had ended"));
                     return runner.until(group -> machine.isIdle(), RECORDING_TIMEOUT);
                 })
                 .thenRun(() -> onStopped.accept(this))
@@ -94,13 +96,11 @@ public final class Job {
     }
 
     private void execute(Execution run, byte[] triggerHeaders) {
-        long startNanos = runner.driver.machineNanos();
         try {
-            if (run.run(traced(triggerHeaders)))
-                end(run.isCancelled() ? JobRecord.Outcome.LOST : JobRecord.Outcome.SUCCEEDED, "", startNanos);
-            else runner.run(group -> machine.onTaskSkipped());
+            if (run.run(traced(triggerHeaders))) end(run, JobRecord.Outcome.SUCCEEDED, "");
+            else runner.run(group -> machine.onTaskSkipped(run.fencingToken()));
         } catch (Exception e) {
-            onThrown(run, e, startNanos);
+            end(run, JobRecord.Outcome.FAILED, e.toString());
             LOG.warn(
                     "{}: job {} has {} in {}",
                     runner.node.name(),
@@ -109,7 +109,7 @@ public final class Job {
                     run,
                     e);
         } catch (Error e) {
-            onThrown(run, e, startNanos);
+            end(run, JobRecord.Outcome.FAILED, e.toString());
             throw e;
         }
     }
@@ -129,28 +129,23 @@ public final class Job {
                 () -> task.run(run));
     }
 
-    private void onThrown(Execution run, Throwable error, long startNanos) {
-        end(
-                run.isCancelled() ? JobRecord.Outcome.LOST : JobRecord.Outcome.FAILED,
-                abbreviate(error.toString()),
-                startNanos);
+    private void end(Execution run, JobRecord.Outcome ofTask, String error) {
+        JobRecord.Outcome outcome = run.isCancelled() ? JobRecord.Outcome.LOST : ofTask;
+        runner.run(group -> machine.onTaskEnded(run.fencingToken(), outcome, abbreviate(error)));
     }
 
-    private void end(JobRecord.Outcome outcome, String error, long startNanos) {
-        record(outcome, (runner.driver.machineNanos() - startNanos) / 1e9);
-        runner.run(group -> machine.onTaskEnded(outcome, error));
-    }
-
-    private void record(JobRecord.Outcome outcome, double seconds) {
-        runner.node
-                .meters()
-                .record(
-                        Metric.JOB_RUNS,
-                        seconds,
-                        name,
-                        outcome == JobRecord.Outcome.SUCCEEDED
-                                ? "ok"
-                                : outcome.name().toLowerCase(Locale.ROOT));
+    private void report(JobRecord.Attempt attempt, long durationNanos) {
+        JobRecord.Outcome outcome = attempt.outcome();
+        String word = outcome == JobRecord.Outcome.SUCCEEDED ? "ok" : outcome.name().toLowerCase(Locale.ROOT);
+        if (outcome == JobRecord.Outcome.SKIPPED) runner.node.meters().record(Metric.JOB_MISFIRES, 1, name);
+        else runner.node.meters().record(Metric.JOB_RUNS, durationNanos / 1e9, name, word);
+        if (outcome == JobRecord.Outcome.SUCCEEDED || outcome == JobRecord.Outcome.FAILED) return; // logged with its stack trace
+        LOG.warn(
+                "{}: job {} {} (due at {})",
+                runner.node.name(),
+                name,
+                attempt.describe(),
+                Instant.ofEpochMilli(attempt.of().scheduled()));
     }
 
     /** Returns one short line of valid Unicode. */
@@ -158,45 +153,19 @@ public final class Job {
         return text.substring(0, Math.min(text.length(), JobRecord.MAX_TEXT)).replaceAll("[\\p{Cc}\\p{Cs}]", " ");
     }
 
-    void addReasons(JobTable table, List<NodeHealth.Reason> reasons) {
-        JobRecord record = table.record(name);
-        List<JobRecord.Attempt> attempts = record.attempts();
-        long overdueMillis = table.overdueMillis(machine);
-        if (overdueMillis
-                > Math.max(
-                        GroupHealth.STALL.toMillis(), options.misfireThreshold().toMillis())) {
-            reasons.add(new NodeHealth.Reason(
-                    NodeHealth.Kind.JOB_OVERDUE,
-                    List.of(name),
-                    "job " + name + " has been due for " + overdueMillis / 1_000 + " s: "
-                            + runner.ring.unavailableReason().orElse(whyOverdue(record))));
-        }
-        if (table.control(name).isPaused()) return;
-        attempts.stream()
-                .filter(this::isFinal)
-                .findFirst()
-                .filter(last -> last.outcome() == JobRecord.Outcome.FAILED)
-                .ifPresent(last -> reasons.add(new NodeHealth.Reason(
-                        NodeHealth.Kind.JOB_FAILING,
-                        List.of(name),
-                        "job " + name + " has failed on " + last.member() + ": " + last.error())));
+    /** Returns what all members should agree on. */
+    String definition() {
+        return definition;
     }
 
-    private String whyOverdue(JobRecord record) {
-        if (!storeError().isEmpty()) return storeError();
-        return record.isRunning()
-                ? "an earlier run on " + record.attempts().getFirst().member() + " has not ended"
-                : "compare the members' clocks, and check their health";
+    /** Called during an input of the machine. */
+    List<NodeHealth.Reason> reasons(JobTable table) {
+        return new JobHealth(name, options, machine, table, runner.ring).reasons();
     }
 
     /** Called during an input of the machine. */
     String storeError() {
         return machine.storeError();
-    }
-
-    private boolean isFinal(JobRecord.Attempt attempt) {
-        return attempt.outcome() == JobRecord.Outcome.SUCCEEDED
-                || attempt.outcome() == JobRecord.Outcome.FAILED && attempt.of().number() > options.retries();
     }
 
     @Override
@@ -208,7 +177,7 @@ public final class Job {
         @Override
         @SuppressWarnings("FutureReturnValueIgnored") // the task runs in any case
         public void onStart(JobRecord.Attempt attempt, Acquisition lock, byte[] triggerHeaders) {
-            Execution run = new Execution(runner, attempt, lock.session());
+            Execution run = new Execution(runner, name, attempt, lock.session());
             execution = run;
             Runnable start = () -> runner.driver.executor().execute(() -> execute(run, triggerHeaders));
             if (ExtensionHost.of(runner.node).arbiterRecords() != null) runner.later(start);
@@ -219,34 +188,23 @@ public final class Job {
         }
 
         @Override
-        public void onLockLost() {
+        public void onCancel() {
             runner.later(Objects.requireNonNull(execution)::cancel);
         }
 
         @Override
-        public void onRunLost(JobRecord.Attempt attempt) {
-            runner.spawn(() -> {
-                LOG.warn(
-                        "{}: the run of job {} for {} was lost with {}",
-                        runner.node.name(),
-                        name,
-                        Instant.ofEpochMilli(attempt.of().scheduled()),
-                        attempt.member());
-                record(JobRecord.Outcome.LOST, attempt.durationMillis() / 1e3);
-            });
+        public void onAbandoned() {
+            Execution run = execution;
+            runner.spawn(() -> LOG.warn(
+                    "{}: job {} goes on, although {} has ignored its cancellation and still runs",
+                    runner.node.name(),
+                    name,
+                    run));
         }
 
         @Override
-        public void onMisfire(long firstMillis) {
-            runner.spawn(() -> {
-                LOG.warn(
-                        "{}: job {} drops late occurrences from {} on, by its policy {}",
-                        runner.node.name(),
-                        name,
-                        Instant.ofEpochMilli(firstMillis),
-                        options.misfire());
-                runner.node.meters().record(Metric.JOB_MISFIRES, 1, name);
-            });
+        public void onOutcome(JobRecord.Attempt attempt, long durationNanos) {
+            runner.later(() -> report(attempt, durationNanos));
         }
     }
 

@@ -17,8 +17,9 @@ public interface JobRun {
     long fencingToken();
 
     /**
-     * Returns whether the run should stop, because this node has lost its lease, or cannot wait for it any longer. Its thread is then
-     * interrupted too. While this is false, no other run of the job has started. A cancelled run counts as lost, however it ends.
+     * Returns whether the run should stop: it has timed out or was {@linkplain Jobs#cancel cancelled}, or this node has lost its lease or
+     * cannot wait any longer. Its thread is then interrupted too, and the job goes on without it after 10 s. While this is false, no other
+     * run of the job has started. A cancelled run does not count as a success, however it ends.
      */
     boolean isCancelled();
 }

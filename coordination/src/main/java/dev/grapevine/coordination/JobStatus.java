@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param nextRun the next occurrence; empty while the job is paused. It is in the past if a run is late, or no member has the job
  * @param retries when the pending retries are due, the earliest first
  * @param runs the last five, the latest first
+ * @param failure the last final outcome as a phrase, such as {@code was lost with shop-1}; empty if that was a success
  */
 public record JobStatus(
         String name,
@@ -21,7 +22,8 @@ public record JobStatus(
         boolean isPaused,
         Optional<Instant> nextRun,
         List<Instant> retries,
-        List<Run> runs) {
+        List<Run> runs,
+        Optional<String> failure) {
     /** How a run has ended. */
     public enum Outcome {
         /** No end is recorded yet. */
@@ -30,15 +32,21 @@ public record JobStatus(
         SUCCEEDED,
         /** The task has thrown an exception. */
         FAILED,
-        /** The run was cancelled, or its member has crashed. It may have done none, some or all of its work. */
-        LOST
+        /** Its member has crashed, stopped or lost its lease. It may have done none, some or all of its work. */
+        LOST,
+        /** It has exceeded the job's {@linkplain JobOptions#timeout timeout}. */
+        TIMED_OUT,
+        /** It was ended by {@link Jobs#cancel}. */
+        CANCELLED,
+        /** It never started, because of a pause or the misfire policy. The error names the occurrences that were skipped with it. */
+        SKIPPED
     }
 
     /**
      * One run; see {@link JobRun}.
      *
      * @param duration zero while it runs
-     * @param error the first 300 characters of the exception; empty without one
+     * @param error the first 300 characters of the exception or another cause; empty without one
      */
     public record Run(
             Instant scheduledTime,
@@ -75,6 +83,7 @@ public record JobStatus(
                 record.retries().stream()
                         .map(retry -> Instant.ofEpochMilli(retry.due()))
                         .toList(),
-                record.attempts().stream().map(Run::of).toList());
+                record.attempts().stream().map(Run::of).toList(),
+                Optional.of(record.failure()).filter(text -> !text.isEmpty()));
     }
 }

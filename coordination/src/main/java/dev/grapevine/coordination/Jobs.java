@@ -110,6 +110,16 @@ public final class Jobs {
         return control(job, JobControl.Action.RESUME, Headers.NONE);
     }
 
+    /**
+     * {@linkplain JobRun#isCancelled Cancels} the run that is under way, on whichever member, within a second. It is not retried, and
+     * the next run has a higher fencing token.
+     *
+     * @return completes when all members know of the request. Fails with a {@link RejectedException} if no run is under way
+     */
+    public CompletableFuture<Void> cancel(String job) {
+        return control(job, JobControl.Action.CANCEL, Headers.NONE);
+    }
+
     private CompletableFuture<Void> control(String job, JobControl.Action action, byte[] headers) {
         Call<Void> call = new Call<>(
                 runner, action.name().toLowerCase(Locale.ROOT) + " job", GroupArguments.name("job name", job));

@@ -5,11 +5,14 @@ import dev.grapevine.Metric;
 import dev.grapevine.RejectedException;
 import dev.grapevine.Subscription;
 import dev.grapevine.coordination.engine.Acquisition;
+import dev.grapevine.coordination.engine.GroupMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * renewal: it lasts until it is released, or the node loses its lease in the group's ring. Thread-safe.
  *
  * <p>No lock can stop a process that pauses between checking {@link #isHeld} and acting, so pass the {@link #fencingToken} to
- * whatever you write to.
+ * whatever you write to. {@link DistributedLock#withLock} releases its lease by itself, so prefer that to keeping one.
  */
 public final class Lease implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Coordination.class);
@@ -35,6 +38,8 @@ public final class Lease implements AutoCloseable {
     private final Runnable onEnded;
     private final List<Runnable> listeners = new ArrayList<>(); // guarded by this
     private State state = State.HELD; // guarded by this
+    private String lossReason = ""; // guarded by this
+    private boolean isClosed; // guarded by this
 
     /** @param onEnded called after each release, which also follows a loss */
     Lease(GroupRunner runner, String name, Acquisition acquisition, Runnable onEnded) {
@@ -57,7 +62,7 @@ public final class Lease implements AutoCloseable {
 
     /**
      * Adds a listener that is called once if the hold ends other than by its release, at once if it already has. The next holder
-     * waits for the listeners that were added in time, unless this node is cut off.
+     * waits up to 10 s for the listeners that were added in time, unless this node is cut off.
      */
     public synchronized Subscription onLost(Runnable listener) {
         Objects.requireNonNull(listener, "listener must not be null");
@@ -106,13 +111,57 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * Releases the lock. Does nothing to a later hold, so it is harmless after a loss and when repeated.
+     * Sets for how much longer this hold is expected to last. After that, health reports it as {@code LOCK_STUCK} if others have asked
+     * for the lock. The default is a minute from the grant, and never for a leader's term or after {@link #expireAfter}. It sends no message.
+     *
+     * @throws IllegalArgumentException if the time is not positive
+     */
+    public void warnAfter(Duration time) {
+        long nanos = GroupArguments.positive("time", time);
+        runner.run(machine -> machine.locks().warnAfter(acquisition, nanos));
+    }
+
+    /**
+     * Notes that this thread works under this lease, for {@link #checkCurrentThread}. {@link DistributedLock#withLock} does that
+     * by itself.
+     *
+     * @return closing it, on any thread, ends the binding
+     */
+    public Subscription bindToCurrentThread() {
+        return ThreadBindings.bind(List.of(this::throwIfLost));
+    }
+
+    /**
+     * Checks the leases and the job run that this thread works under, if any. Call it before a commit, as the Spring starter does.
+     * It narrows the gap that only a fencing token closes.
+     *
+     * @throws LeaseLostException if a lease that is {@linkplain #bindToCurrentThread bound} to this thread was lost, or its run was cancelled
+     */
+    public static void checkCurrentThread() {
+        ThreadBindings.current().forEach(Runnable::run);
+    }
+
+    private void throwIfLost() {
+        LeaseLostException loss = loss(null);
+        if (loss != null) throw loss;
+    }
+
+    /** Returns null unless the hold has ended before its release. */
+    synchronized @Nullable LeaseLostException loss(@Nullable Throwable cause) {
+        return isHeld() || state == State.RELEASED
+                ? null
+                : new LeaseLostException(this + " was lost, so others may have held it: " + lossReason, cause);
+    }
+
+    /**
+     * Releases the lock. Does nothing to a later hold, so it is harmless after a loss and when repeated. A loss that nobody has
+     * noticed yet, as after a pause, is logged and goes to the {@linkplain #onLost listeners}.
      *
      * @return never fails; completes when the lock is free for all, or after a second, while the node goes on trying
      */
     public CompletableFuture<Void> release() {
         synchronized (this) {
-            if (state == State.HELD) state = State.RELEASED;
+            if (isHeld()) state = State.RELEASED;
         }
         Call<Void> call = new Call<>(runner, "release lock", name);
         CompletableFuture<Void> released =
@@ -121,18 +170,32 @@ public final class Lease implements AutoCloseable {
         return released;
     }
 
-    /** Calls {@link #release}, and waits for it. */
+    /**
+     * Calls {@link #release}, and waits for it.
+     *
+     * @throws LeaseLostException if the lease was lost before, unless this call is a repetition
+     */
     @Override
     public void close() {
+        boolean isRepeated;
+        synchronized (this) {
+            isRepeated = isClosed;
+            isClosed = true;
+        }
         release().join();
+        if (!isRepeated) throwIfLost();
     }
 
     void lose() {
         lose(runner.ring.unavailableReason().orElse("it is leaving, or its lease had run out"));
     }
 
+    void loseToOperator() {
+        lose("an operator has released it");
+    }
+
     private void lose(String reason) {
-        if (revoke())
+        if (revoke(reason))
             runner.driver.executor().execute(() -> {
                 LOG.warn("{} has lost the lock {}: {}", runner.node.name(), name, reason);
                 runner.node.meters().record(Metric.LOCKS_LOST, 1, runner.group);
@@ -141,18 +204,28 @@ public final class Lease implements AutoCloseable {
 
     /** Ends the hold, calls the listeners and then releases the lock. Returns whether it was held. */
     @SuppressWarnings("FutureReturnValueIgnored") // a release never fails
-    synchronized boolean revoke() {
+    synchronized boolean revoke(String reason) {
         if (state != State.HELD) return false;
         state = State.LOST;
+        lossReason = reason;
         List<Runnable> toCall = List.copyOf(listeners);
         runner.driver.executor().execute(() -> {
+            CompletableFuture<Boolean> inTime = runner.driver.promise();
+            inTime.completeOnTimeout(false, GroupMachine.CANCELLATION_GRACE_NANOS, TimeUnit.NANOSECONDS)
+                    .thenAcceptAsync(this::releaseAfterListeners, runner.driver.executor());
             try {
                 toCall.forEach(this::call);
             } finally {
-                release();
+                inTime.complete(true);
             }
         });
         return true;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // a release never fails
+    private void releaseAfterListeners(boolean haveReturned) {
+        if (!haveReturned) LOG.warn("{} gives up {}, although its holder has not stopped", runner.node.name(), this);
+        release();
     }
 
     private void call(Runnable listener) {

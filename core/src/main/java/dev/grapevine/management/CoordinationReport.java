@@ -53,7 +53,7 @@ public record CoordinationReport(
     /**
      * One run of a job.
      *
-     * @param outcome {@code running}, {@code succeeded}, {@code failed} or {@code lost}
+     * @param outcome {@code running}, {@code succeeded}, {@code failed}, {@code lost}, {@code timed_out}, {@code cancelled} or {@code skipped}
      */
     public record RunInfo(
             String scheduled,

@@ -139,8 +139,15 @@ public sealed interface ManagementRequest<R extends Record> {
     enum JobAction {
         TRIGGER,
         PAUSE,
-        RESUME
+        RESUME,
+        CANCEL
     }
+
+    /**
+     * @param group may be empty unless several have a lock of that name
+     * @param token the fencing token of the hold; 0 for the present one
+     */
+    record ReleaseLock(String group, String lock, long token, Mode mode) implements Write {}
 
     /** Whether a {@link Write} is carried out. */
     enum Mode {

@@ -2,13 +2,15 @@ package dev.grapevine.node;
 
 import dev.grapevine.core.Limits;
 import dev.grapevine.management.Management;
-import dev.grapevine.node.health.MachineHealth;
+import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.lifecycle.Suspension;
 import dev.grapevine.node.management.LocalManagement;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.ring.GroupView;
+import dev.grapevine.ring.OwnerTable;
+import dev.grapevine.ring.RingMembers;
 import dev.grapevine.runtime.ArbiterRecords;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.ExtensionHost;
@@ -29,7 +31,7 @@ record LocalExtensionHost(
         LocalManagement management,
         Spans spans,
         RingRegistry rings,
-        MachineHealth health,
+        HealthMonitor health,
         Suspension suspension,
         long heapBytes,
         Limits limits,
@@ -40,6 +42,16 @@ record LocalExtensionHost(
     @Override
     public boolean hasSynced() {
         return health.hasSynced();
+    }
+
+    @Override
+    public boolean isUnready() {
+        return health.wasUnready();
+    }
+
+    @Override
+    public OwnerTable liveOwners(String ring, OwnerTable previous) {
+        return RingMembers.of(RingMembers.idOf(ring), members.all()).owners(previous);
     }
 
     @Override

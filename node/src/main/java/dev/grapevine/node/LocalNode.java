@@ -252,7 +252,7 @@ final class LocalNode implements Grapevine {
                 management,
                 spans,
                 rings,
-                router.health(),
+                health,
                 suspension,
                 config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes()),
                 machine.settings().protocols().limits(),

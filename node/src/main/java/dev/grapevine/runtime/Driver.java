@@ -168,7 +168,10 @@ public interface Driver extends AutoCloseable {
     /** Returns a new incomplete future on this driver's clock. */
     <T> CompletableFuture<T> promise();
 
-    /** Like {@link #promise}, for a result that must be released: a {@code get} that times out or is interrupted cancels it. */
+    /**
+     * Like {@link #promise}, for a result that must be released. It refuses that result once nobody would get it: after a {@code get}
+     * has timed out or was interrupted, or all dependent stages have ended.
+     */
     <T> CompletableFuture<T> resourcePromise();
 
     /** Returns a future that completes after this time. It may be cancelled when the driver closes. */

@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.core.Limits;
 import dev.grapevine.management.Management;
 import dev.grapevine.ring.GroupView;
+import dev.grapevine.ring.OwnerTable;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -41,6 +42,16 @@ public interface ExtensionHost {
 
     /** Returns whether the node has finished its initial sync, or has assumed a cold start. */
     boolean hasSynced();
+
+    /** Returns whether the node's health said, at most a second ago, that it is not ready. */
+    boolean isUnready();
+
+    /**
+     * Returns the owners of a ring as they follow from the member list, without any agreement. It may wait for the event loop.
+     *
+     * @param previous is returned if nothing has changed
+     */
+    OwnerTable liveOwners(String ring, OwnerTable previous);
 
     /** Returns whether the node was built with an arbiter. */
     boolean hasArbiter();

@@ -11,17 +11,25 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * nothing depends on it but one thread in {@link #join} or {@link #get}, that thread completes it, which takes one context
  * switch instead of two.
  */
-final class HandoffFuture<T> extends CompletableFuture<T> {
+final class HandoffFuture<T> extends AbandonableFuture<T> {
     private static final Runnable NOTHING = () -> {};
 
     private final AtomicBoolean isAwaited = new AtomicBoolean();
     // What the first waiter must run. It has no dependent stages, so the event loop may complete it.
     private final CompletableFuture<Runnable> handoff = new CompletableFuture<>();
-    private final boolean isResource;
 
     /** @param isResource see {@link Driver#resourcePromise} */
     HandoffFuture(boolean isResource) {
-        this.isResource = isResource;
+        super(isResource);
+    }
+
+    private HandoffFuture(HandoffFuture<?> parent) {
+        super(parent);
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        return awaitsResource() ? new HandoffFuture<>(this) : new CompletableFuture<>();
     }
 
     /** Passes the task that completes this future to its waiter. Returns false if another thread must run it. */
@@ -81,7 +89,7 @@ final class HandoffFuture<T> extends CompletableFuture<T> {
 
     /** Returns normally if a resource has arrived meanwhile, which the caller must get. */
     private <E extends Exception> void giveUp(E reason) throws E {
-        if (!isResource || cancel(false)) throw reason;
+        if (abandon()) throw reason;
         if (reason instanceof InterruptedException) Thread.currentThread().interrupt();
     }
 }

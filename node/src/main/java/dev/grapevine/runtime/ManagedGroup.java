@@ -12,4 +12,7 @@ public interface ManagedGroup {
     List<? extends CoordinationReport.Row> rows(CoordinationReport.Part part);
 
     CompletableFuture<Void> control(String job, ManagementRequest.JobAction action);
+
+    /** Ends this member's hold of a lock like a loss. Returns whether it has a hold with that fencing token. */
+    boolean release(String lock, long token);
 }

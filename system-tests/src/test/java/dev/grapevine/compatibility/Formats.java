@@ -31,9 +31,9 @@ final class Formats {
             "register",
             Register.absent(""),
             "job",
-            new JobRecord("", 0, 0, 0, List.of(), List.of()),
+            new JobRecord("", 0, 0, 0, List.of(), List.of(), ""),
             "job-control",
-            new JobControl(false, 0, 0, new byte[0])));
+            new JobControl(false, 0, 0, new byte[0], 0)));
     static final List<Class<?>> REQUESTS =
             List.of(ManagementRequest.class, load("dev.grapevine.node.management.PeerRequest"));
 

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit;
 
+import dev.grapevine.runtime.AbandonableFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -11,10 +12,9 @@ import java.util.concurrent.TimeoutException;
  * A future of a process. Its blocking methods advance virtual time, and its timeouts are timers of that process. Dependent
  * futures behave the same way.
  */
-final class VirtualFuture<T> extends CompletableFuture<T> {
+final class VirtualFuture<T> extends AbandonableFuture<T> {
     private final VirtualTime time;
     private final VirtualTime.Process process;
-    private final boolean isResource;
 
     VirtualFuture(VirtualTime time, VirtualTime.Process process) {
         this(time, process, false);
@@ -22,14 +22,20 @@ final class VirtualFuture<T> extends CompletableFuture<T> {
 
     /** @param isResource whether a wait that ends early cancels it */
     VirtualFuture(VirtualTime time, VirtualTime.Process process, boolean isResource) {
+        super(isResource);
         this.process = process;
         this.time = time;
-        this.isResource = isResource;
+    }
+
+    private VirtualFuture(VirtualFuture<?> parent) {
+        super(parent);
+        process = parent.process;
+        time = parent.time;
     }
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return new VirtualFuture<>(time, process);
+        return new VirtualFuture<>(this);
     }
 
     @Override
@@ -78,7 +84,7 @@ final class VirtualFuture<T> extends CompletableFuture<T> {
             wait.run();
             return isDone();
         } finally {
-            if (isResource) cancel(false);
+            abandon();
         }
     }
 }

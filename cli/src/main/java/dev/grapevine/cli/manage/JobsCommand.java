@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine jobs}. */
 @Command(
         name = "jobs",
-        description = "Show the last and next runs of scheduled jobs; trigger, pause and resume them.",
-        subcommands = {JobsCommand.Trigger.class, JobsCommand.Pause.class, JobsCommand.Resume.class},
+        description = "Show the last and next runs of scheduled jobs; trigger, pause, resume and cancel them.",
+        subcommands = {JobsCommand.Trigger.class, JobsCommand.Pause.class, JobsCommand.Resume.class, JobsCommand.Cancel.class},
         footer = {"  grapevine jobs --addr 10.0.0.5:7946", "  grapevine jobs invoices --json"})
 public final class JobsCommand extends CoordinationCommand {
     private static final Duration OVERDUE = Duration.ofSeconds(10); // longer than a failover
@@ -79,7 +79,7 @@ public final class JobsCommand extends CoordinationCommand {
     }
 
     private static String outcome(RunInfo run) {
-        return run.outcome() + " on " + run.member();
+        return run.outcome().equals("skipped") ? "skipped" : run.outcome().replace('_', ' ') + " on " + run.member();
     }
 
     abstract static class Control extends WriteCommand {
@@ -128,6 +128,16 @@ public final class JobsCommand extends CoordinationCommand {
     static final class Resume extends Control {
         Resume() {
             super(JobAction.RESUME);
+        }
+    }
+
+    @Command(
+            name = "cancel",
+            description = "End the run that is under way. It is not retried, and the next has a higher fencing token.",
+            footer = "  grapevine jobs cancel invoices --addr 10.0.0.5:7946")
+    static final class Cancel extends Control {
+        Cancel() {
+            super(JobAction.CANCEL);
         }
     }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * One trigger, pause or resumption. Under the lock of the {@link JobControl}, it reads from the store and from all members, and
+ * One trigger, pause, resumption or cancellation. Under the lock of the {@link JobControl}, it reads from the store and from all members, and
  * then writes to both, the store first: a member that joins meanwhile finds the change in one or the other.
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
@@ -30,7 +30,7 @@ record ControlChange(
     }
 
     private void read(Acquisition lock) {
-        table.registers.read(JobTable.keysOf(job), timeoutNanos, clocks -> change(lock, clocks), abort(lock));
+        table.registers.read(JobTable.keysOf(job), timeoutNanos, survey -> change(lock, survey.clocks().toList()), abort(lock));
     }
 
     private void change(Acquisition lock, List<Long> clocks) {
@@ -45,6 +45,10 @@ record ControlChange(
             String message =
                     "there is no such job; the group has " + table.records().keySet();
             abort(lock).accept(Failure.rejected(RejectionReason.INVALID, message));
+            return;
+        }
+        if (action == JobControl.Action.CANCEL && !record.isRunning()) {
+            abort(lock).accept(Failure.rejected(RejectionReason.CONFLICT, "no run is under way"));
             return;
         }
         Register previous = table.latest(Keys.CONTROL + job);

@@ -34,9 +34,10 @@ public record Frame(long epoch, long first, long received, List<GroupMessage> me
             new GroupMessage.Buckets(new long[0]),
             new GroupMessage.Copy(Register.absent("")),
             new GroupMessage.Read(0, List.of(), List.of(), 0),
-            new GroupMessage.ReadDone(0, new BitSet(), Clocks.NONE),
+            new GroupMessage.ReadDone(0, new BitSet(), Clocks.NONE, 0),
             new GroupMessage.HandedOver(new BitSet()),
-            new GroupMessage.Unknown());
+            new GroupMessage.Unknown(),
+            new GroupMessage.Wanted(0));
 
     @Override
     public Frame visitFields(Fields f) {

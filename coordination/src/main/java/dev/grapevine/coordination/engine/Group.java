@@ -33,6 +33,7 @@ final class Group {
     long epochMillis;
     long leasedNanos; // when this node last had a lease
     EpochBarrier barrier;
+    boolean isReady = true; // or it leaves jobs and leadership to others
 
     private final Map<Channel, Long> handOver = new LinkedHashMap<>(); // the number of its messages in each
     private boolean isHandingOver;

@@ -16,6 +16,9 @@ public final class GroupMachine {
     /** The longest name of a lock or a job, in UTF-8. */
     public static final int MAX_NAME_BYTES = 1_024;
 
+    /** For how long a lock waits for code that has been told to stop. */
+    public static final long CANCELLATION_GRACE_NANOS = 10_000_000_000L;
+
     private static final long SECOND_NANOS = 1_000_000_000;
     private static final int HEAP_BYTES_PER_BUCKET = 120; // so that they take about a third of it
 
@@ -108,6 +111,7 @@ public final class GroupMachine {
         group.after(SECOND_NANOS, this::onSecond);
         buckets.sweep(group.nowNanos);
         registers.sweep();
+        lockTable.onSecond();
         jobs.onSecond();
         List<String> silent = group.silentMembers(SECOND_NANOS);
         stalls.update(!silent.isEmpty(), group.nowNanos);
@@ -155,6 +159,7 @@ public final class GroupMachine {
             case GroupMessage.Release release -> lockTable.onRelease(from, release);
             case GroupMessage.Released released -> locks.onReleased(released.id());
             case GroupMessage.Busy busy -> locks.onBusy(busy);
+            case GroupMessage.Wanted wanted -> locks.onWanted(wanted.id());
             case GroupMessage.Held held -> lockTable.onHeld(from, held);
             case GroupMessage.Buckets handedOver -> bucketOwner.onBuckets(handedOver);
             case GroupMessage.Copy copy -> registers.merge(copy.register());
@@ -205,6 +210,15 @@ public final class GroupMachine {
         limits.close();
         registers.close();
         jobs.retries.close();
+    }
+
+    public boolean isReady() {
+        return group.isReady;
+    }
+
+    /** Sets whether this member takes work that another can do. */
+    public void setReady(boolean isReady) {
+        group.isReady = isReady;
     }
 
     public boolean hasLease() {

@@ -99,6 +99,14 @@ sealed interface GroupMessage extends Encodable {
         }
     }
 
+    /** Tells a holder that others have asked for its lock. */
+    record Wanted(long id) implements GroupMessage {
+        @Override
+        public Wanted visitFields(Fields f) {
+            return new Wanted(f.varint(id));
+        }
+    }
+
     /** Asks a token bucket's owner for tokens. */
     record Take(long id, Charge charge) implements GroupMessage {
         @Override
@@ -157,11 +165,11 @@ sealed interface GroupMessage extends Encodable {
         }
     }
 
-    /** Ends the response to a {@link Read}, for the members at these positions in the tree. */
-    record ReadDone(long id, BitSet members, Clocks clocks) implements GroupMessage {
+    /** Ends the response to a {@link Read}, for the members at these positions in the tree. The rest is their {@link Survey}. */
+    record ReadDone(long id, BitSet members, Clocks clocks, long fitness) implements GroupMessage {
         @Override
         public ReadDone visitFields(Fields f) {
-            ReadDone visited = new ReadDone(f.varint(id), f.runs(members, MAX_MEMBERS), clocks.visitFields(f));
+            ReadDone visited = new ReadDone(f.varint(id), f.runs(members, MAX_MEMBERS), clocks.visitFields(f), f.hasMore(fitness != 0) ? f.varint(fitness) : 0);
             f.check(visited.clocks.size() == visited.members.cardinality());
             return visited;
         }

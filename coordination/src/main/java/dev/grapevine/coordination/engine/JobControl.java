@@ -10,16 +10,18 @@ import dev.grapevine.wire.Headers;
  * @param resumed when the last pause ended, in epoch milliseconds
  * @param triggered when a run was last asked for; it grows with each request
  * @param triggerHeaders the encoded {@link Headers} of that request, which hold its trace
+ * @param cancelled the fencing token of the last run that was told to stop; 0 for none
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
-public record JobControl(boolean isPaused, long resumed, long triggered, byte[] triggerHeaders) implements Encodable {
-    private static final JobControl NONE = new JobControl(false, 0, 0, Headers.NONE);
+public record JobControl(boolean isPaused, long resumed, long triggered, byte[] triggerHeaders, long cancelled) implements Encodable {
+    private static final JobControl NONE = new JobControl(false, 0, 0, Headers.NONE, 0);
 
     /** A change. */
     public enum Action {
         TRIGGER,
         PAUSE,
-        RESUME
+        RESUME,
+        CANCEL
     }
 
     static JobControl of(Register register) {
@@ -32,7 +34,7 @@ public record JobControl(boolean isPaused, long resumed, long triggered, byte[] 
     }
 
     JobControl withoutHeaders() {
-        return new JobControl(isPaused, resumed, triggered, Headers.NONE);
+        return new JobControl(isPaused, resumed, triggered, Headers.NONE, cancelled);
     }
 
     /** Returns for how long members keep it. */
@@ -43,9 +45,11 @@ public record JobControl(boolean isPaused, long resumed, long triggered, byte[] 
     JobControl after(Action action, byte[] headers, JobRecord record, long now) {
         return switch (action) {
             case TRIGGER ->
-                new JobControl(isPaused, resumed, Math.max(now, Math.max(triggered, record.triggered()) + 1), headers);
-            case PAUSE -> new JobControl(true, resumed, triggered, triggerHeaders);
-            case RESUME -> isPaused ? new JobControl(false, now, triggered, triggerHeaders) : this;
+                new JobControl(isPaused, resumed, Math.max(now, Math.max(triggered, record.triggered()) + 1), headers, cancelled);
+            case PAUSE -> new JobControl(true, resumed, triggered, triggerHeaders, cancelled);
+            case RESUME -> isPaused ? new JobControl(false, now, triggered, triggerHeaders, cancelled) : this;
+            case CANCEL ->
+                new JobControl(isPaused, resumed, triggered, triggerHeaders, record.attempts().getFirst().token());
         };
     }
 
@@ -55,6 +59,7 @@ public record JobControl(boolean isPaused, long resumed, long triggered, byte[] 
                 f.flag(isPaused),
                 JobRecord.millis(resumed, f),
                 JobRecord.millis(triggered, f),
-                Headers.visitTrailing(triggerHeaders, f));
+                cancelled == 0 ? Headers.visitTrailing(triggerHeaders, f) : f.bytes(triggerHeaders, Headers.MAX_BYTES),
+                f.hasMore(cancelled != 0) ? f.varint(cancelled) : 0);
     }
 }

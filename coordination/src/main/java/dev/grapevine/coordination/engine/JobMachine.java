@@ -2,8 +2,8 @@ package dev.grapevine.coordination.engine;
 
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Invariant;
-import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,10 +14,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A claim goes to the {@link JobStore} and then to all members, and a member loads the record from the store whenever its
  * lease begins. So the holder of the lock knows of every attempt that has started: it was a member then, or has loaded the claim
  * since. A member whose store fails withdraws its claim, and leaves the job to others until it has repaired the store's copy.
+ *
+ * <p>The read also shows whether another member is {@linkplain JobFitness fitter} for the attempt, which is then left to that one.
  */
 public final class JobMachine {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final long YIELD_NANOS = 1_000_000_000;
+
+    /** A fitter member asks for the lock within {@link GroupClock#MAX_SKEW_MILLIS}, or after the waves of a large group. */
+    private static final long MAX_YIELD_NANOS = 20_000_000_000L;
+
     private static final Consumer<Failure> ONLY_WHEN_CLOSED = failure -> {};
 
     /** The application's side of a job. */
@@ -25,15 +32,17 @@ public final class JobMachine {
         /** Runs the task. A call of {@link #onTaskEnded} or {@link #onTaskSkipped} must follow. */
         void onStart(JobRecord.Attempt attempt, Acquisition lock, byte[] triggerHeaders);
 
-        /** Called if this node's lease ends while the task runs. */
-        void onLockLost();
+        /** Tells the task to stop. */
+        void onCancel();
 
-        /** Called on the member that finds a run whose end was never recorded. */
-        void onRunLost(JobRecord.Attempt attempt);
+        /** Called if the job goes on without a task that has not stopped in time. */
+        void onAbandoned();
 
-        /** Called when the occurrences from this time on are dropped, up to the record's cursor. */
-        void onMisfire(long firstMillis);
+        /** Called on the member that records an outcome, also that of a run which it has found lost. */
+        void onOutcome(JobRecord.Attempt attempt, long durationNanos);
     }
+
+    private record Cancelled(JobRecord.Outcome outcome, String reason) {}
 
     private enum Phase {
         IDLE,
@@ -55,11 +64,18 @@ public final class JobMachine {
     private final Listener listener;
     private final long addedNanos;
     private final Runnable wake = this::check;
+    private final Runnable timeOut = () -> cancel(JobRecord.Outcome.TIMED_OUT, "");
+    private final Runnable abandon = this::abandon;
+    private final JobFitness fitness;
     private Phase phase = Phase.IDLE;
     private @Nullable Acquisition lock;
     private Register version; // that the next write follows
     private JobRecord unclaimed = JobRecord.NONE;
+    private @Nullable Cancelled cancelled; // the present run
     private long readNanos;
+    private long runNanos;
+    private long yieldedSequence = -1; // of the record
+    private long yieldedNanos; // when this member first left that version to another
     private long notBeforeNanos;
     private long loadedSession;
     private long loadNanos; // the earliest time for the next try
@@ -79,13 +95,15 @@ public final class JobMachine {
         registers = table.registers;
         addedNanos = group.nowNanos;
         standby = new JobStandby(name, table);
+        fitness = new JobFitness(group.self);
         version = Register.absent(Keys.JOB_RECORD + name);
     }
 
     /** Asks for the lock if there is work. Called every second, since the wall clock may jump and others change the record. */
     void check() {
-        if (phase != Phase.IDLE || isStopped || table.isSuspended || !table.store.isReady() || !group.hasLease())
-            return;
+        if (phase == Phase.RUNNING && table.control(name).cancelled() == lock().token)
+            cancel(JobRecord.Outcome.CANCELLED, "");
+        if (phase != Phase.IDLE || !isActive()) return;
         // What the store lacked may only have been on its way there.
         needsRepair = !storeError.isEmpty() || needsRepair && table.isStoreBehind(name);
         if (needsRepair || !isLoaded()) {
@@ -117,9 +135,21 @@ public final class JobMachine {
 
             @Override
             public void onLost() {
-                if (phase == Phase.RUNNING) listener.onLockLost();
+                cancel(JobRecord.Outcome.LOST, "it lost its lease");
             }
         });
+    }
+
+    private boolean isActive() {
+        return !isStopped && !table.isSuspended && table.store.isReady() && group.hasLease();
+    }
+
+    /** Notes that some member reads the record. Returns this member's fitness, or 0 unless it is about to ask for the lock. */
+    long onRead() {
+        standby.onRead();
+        long own = fitness.of(table.record(name), group.isReady); // in any case, so that it sees every attempt
+        boolean isAble = isActive() && isLoaded() && storeError.isEmpty();
+        return isAble && millisUntilWork() <= GroupClock.MAX_SKEW_MILLIS ? own : 0;
     }
 
     private boolean isLoaded() {
@@ -191,7 +221,7 @@ public final class JobMachine {
         return Objects.requireNonNull(lock);
     }
 
-    private void plan(List<Long> clocks) {
+    private void plan(Survey survey) {
         if (!mayStart()) {
             release();
             return;
@@ -200,24 +230,31 @@ public final class JobMachine {
         readNanos = group.nowNanos;
         version = table.latest(Keys.JOB_RECORD + name);
         JobRecord stored = JobRecord.of(version);
-        long now = table.clock.onRead(clocks, stored.cursor());
+        long now = table.clock.onRead(survey.clocks().toList(), stored.cursor());
         JobControl control = table.control(name);
         unclaimed = catchUp(stored, control, now);
         JobRecord claimed = policy.start(unclaimed, control, now, group.self, lock().token);
-        if (claimed.isRunning()) {
+        if (claimed.isRunning() && !yieldsTo(survey.fitness(), stored)) {
             claim(claimed, control);
             return;
         }
-        // This node's clock may be ahead of the others.
-        if (stored.equals(unclaimed)) {
+        if (claimed.isRunning()) notBeforeNanos = group.nowNanos + YIELD_NANOS;
+        else if (stored.equals(unclaimed)) // this node's clock may be ahead of the others
             notBeforeNanos = group.nowNanos
                     + Math.clamp(
                                     Math.min(Math.abs(group.epochMillis - now), policy.due(stored, control, now) - now),
                                     1,
                                     GroupClock.MAX_SKEW_MILLIS)
                             * NANOS_PER_MILLI;
-            release();
-        } else finish(unclaimed);
+        if (stored.equals(unclaimed)) release();
+        else finish(unclaimed);
+    }
+
+    private boolean yieldsTo(long fittest, JobRecord stored) {
+        if (fittest <= fitness.of(stored, group.isReady)) return false;
+        if (yieldedSequence != version.sequence()) yieldedNanos = group.nowNanos;
+        yieldedSequence = version.sequence();
+        return group.nowNanos - yieldedNanos < MAX_YIELD_NANOS;
     }
 
     private JobRecord catchUp(JobRecord stored, JobControl control, long now) {
@@ -226,13 +263,22 @@ public final class JobMachine {
         if (record.isRunning()) {
             record = policy.end(record, JobRecord.Outcome.LOST, "", now);
             CoverageProbe.JOB_RUN_LOST.hit();
-            listener.onRunLost(record.attempts().getFirst());
+            JobRecord.Attempt lost = record.attempts().getFirst();
+            listener.onOutcome(lost, lost.durationMillis() * NANOS_PER_MILLI);
         }
+        if (stored.next() <= Math.min(record.cursor(), control.resumed()))
+            record = skip(record, stored.next(), "it was paused", now);
         if (control.isPaused()) return record;
         JobRecord onTime = policy.dropMisfires(record, now);
-        if (onTime.next() != record.next()) CoverageProbe.JOB_MISFIRED.hit();
-        if (onTime.next() != record.next()) listener.onMisfire(record.next());
-        return onTime;
+        if (onTime.next() == record.next()) return onTime;
+        CoverageProbe.JOB_MISFIRED.hit();
+        return skip(onTime, record.next(), "it was late, and the misfire policy is " + policy.misfire(), now);
+    }
+
+    private JobRecord skip(JobRecord record, long first, String cause, long now) {
+        JobRecord skipped = policy.skip(record, first, cause, now, group.self, lock().token);
+        listener.onOutcome(skipped.attempts().getFirst(), 0);
+        return skipped;
     }
 
     long ageMillis() {
@@ -258,23 +304,51 @@ public final class JobMachine {
     private void run(JobRecord.Attempt attempt, JobControl control) {
         Invariant.check(phase == Phase.CLAIMING, "a task starts only after the store and all members have its claim");
         phase = Phase.RUNNING;
-        if (mayStart()) listener.onStart(attempt, lock(), control.headersFor(attempt));
-        else onTaskSkipped();
+        if (!mayStart()) {
+            finish(unclaimed);
+            return;
+        }
+        cancelled = null;
+        runNanos = group.nowNanos;
+        group.after(TimeUnit.MILLISECONDS.toNanos(policy.timeout()), timeOut);
+        listener.onStart(attempt, lock(), control.headersFor(attempt));
     }
 
-    /** Withdraws the claim of an attempt that has not begun. */
-    public void onTaskSkipped() {
-        finish(unclaimed);
+    /** Tells a task that runs to stop. It gets this outcome however it ends, and after the grace period if it does not. */
+    public void cancel(JobRecord.Outcome outcome, String reason) {
+        if (phase != Phase.RUNNING || cancelled != null) return;
+        cancelled = new Cancelled(outcome, reason);
+        group.after(GroupMachine.CANCELLATION_GRACE_NANOS, abandon);
+        listener.onCancel();
     }
 
-    /** Records the outcome. That is harmless after the lock was lost: whatever a successor has written wins. */
-    public void onTaskEnded(JobRecord.Outcome outcome, String error) {
+    private void abandon() {
+        listener.onAbandoned();
+        onTaskEnded(lock().token, JobRecord.Outcome.LOST, "");
+    }
+
+    private boolean isRunning(long token) {
+        return phase == Phase.RUNNING && lock().token == token;
+    }
+
+    /** Withdraws the claim of an attempt that has not begun, since its lease had ended. */
+    public void onTaskSkipped(long token) {
+        if (!isRunning(token)) return;
+        if (cancelled == null || cancelled.outcome == JobRecord.Outcome.LOST) finish(unclaimed);
+        else onTaskEnded(token, cancelled.outcome, "");
+    }
+
+    /** Records the outcome, unless the run was abandoned. That is harmless after the lock was lost: whatever a successor has written wins. */
+    public void onTaskEnded(long token, JobRecord.Outcome outcome, String error) {
+        if (!isRunning(token)) return;
         JobRecord claimed = JobRecord.of(version);
-        finish(policy.end(
+        JobRecord ended = policy.end(
                 claimed,
-                outcome,
-                error,
-                claimed.attempts().getFirst().started() + (group.nowNanos - readNanos) / NANOS_PER_MILLI));
+                cancelled == null ? outcome : cancelled.outcome,
+                cancelled == null || cancelled.reason.isEmpty() ? error : cancelled.reason,
+                claimed.attempts().getFirst().started() + (group.nowNanos - readNanos) / NANOS_PER_MILLI);
+        listener.onOutcome(ended.attempts().getFirst(), group.nowNanos - runNanos);
+        finish(ended);
     }
 
     /** The members do not wait for the store here, so any of them can repair it. */
@@ -282,6 +356,8 @@ public final class JobMachine {
         Invariant.check(
                 phase == Phase.READING || phase == Phase.CLAIMING || phase == Phase.RUNNING, "an attempt ends once");
         phase = Phase.RECORDING;
+        group.timers.cancel(timeOut);
+        group.timers.cancel(abandon);
         Register previous = version;
         version = nextVersion(record);
         if (lock().state == Acquisition.State.LOST) CoverageProbe.JOB_RECORDED_AFTER_LOSS.hit();
@@ -328,6 +404,11 @@ public final class JobMachine {
     /** Returns whether the task runs. */
     public boolean isRunning() {
         return phase == Phase.RUNNING;
+    }
+
+    /** Returns for how many milliseconds the task has been running; 0 if it is not. */
+    public long runningMillis() {
+        return isRunning() ? (group.nowNanos - runNanos) / NANOS_PER_MILLI : 0;
     }
 
     /** Returns whether no attempt is under way. */

@@ -5,6 +5,7 @@ import dev.grapevine.coordination.engine.JobRecord.Outcome;
 import dev.grapevine.coordination.engine.JobRecord.Retry;
 import dev.grapevine.internal.Backoff;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * This member's definition of a job, and the rules that lead from one {@link JobRecord} to the next. Times are in milliseconds.
  *
  * @param next returns the first occurrence after a time, or {@link JobRecord#NEVER}
+ * @param timeout of a run; {@link Long#MAX_VALUE} for none
  */
 public record JobPolicy(
         String schedule,
@@ -22,7 +24,8 @@ public record JobPolicy(
         Misfire misfire,
         long misfireThreshold,
         int maxRetries,
-        long retryDelay) {
+        long retryDelay,
+        long timeout) {
     /** A clock that goes back further has been corrected, and the schedule follows it, as in cron(8). */
     static final long MAX_CLOCK_STEP = Duration.ofHours(3).toMillis();
 
@@ -76,14 +79,29 @@ public record JobPolicy(
                     .map(retry -> new Retry(retry.scheduled(), retry.isTriggered(), retry.number(), now))
                     .toList();
         boolean isOldTrigger = !record.exists() && control.triggered() < now - misfireThreshold;
-        return record(cursor, isOldTrigger ? control.triggered() : record.triggered(), retries, record.attempts());
+        return record(cursor, isOldTrigger ? control.triggered() : record.triggered(), retries, record.attempts(), record.failure());
     }
 
     /** Applies the misfire policy. */
     JobRecord dropMisfires(JobRecord record, long now) {
         if (record.next() >= now - misfireThreshold || misfire == Misfire.RUN_ALL) return record;
         long cursor = (misfire == Misfire.SKIP ? now - misfireThreshold : latest(record.cursor(), now)) - 1;
-        return record(cursor, record.triggered(), record.retries(), record.attempts());
+        return record(cursor, record.triggered(), record.retries(), record.attempts(), record.failure());
+    }
+
+    /** Records that the occurrences from {@code first} up to the cursor have been dropped. */
+    JobRecord skip(JobRecord record, long first, String cause, long now, String member, long token) {
+        long last = latest(first - 1, record.cursor());
+        String error = cause + (last > first ? "; the last one skipped is " + Instant.ofEpochMilli(last) : "");
+        Attempt skipped = new Attempt(new Retry(first, false, 1, first), member, token, now, 0, Outcome.SKIPPED, error);
+        return record(
+                record.cursor(), record.triggered(), record.retries(), prepend(skipped, record), skipped.describe());
+    }
+
+    private static List<Attempt> prepend(Attempt attempt, JobRecord record) {
+        return Stream.concat(Stream.of(attempt), record.attempts().stream())
+                .limit(JobRecord.MAX_ATTEMPTS)
+                .toList();
     }
 
     /** Returns the last occurrence up to now, by bisection: there may be millions after the cursor. */
@@ -112,15 +130,11 @@ public record JobPolicy(
             chosen = new Retry(scheduled, false, 1, scheduled);
             cursor = scheduled;
         } else return record;
-        List<Attempt> attempts = Stream.concat(
-                        Stream.of(new Attempt(chosen, member, token, now, 0, Outcome.RUNNING, "")),
-                        record.attempts().stream())
-                .limit(JobRecord.MAX_ATTEMPTS)
-                .toList();
-        return record(cursor, Math.max(control.triggered(), record.triggered()), retries, attempts);
+        List<Attempt> attempts = prepend(new Attempt(chosen, member, token, now, 0, Outcome.RUNNING, ""), record);
+        return record(cursor, Math.max(control.triggered(), record.triggered()), retries, attempts, record.failure());
     }
 
-    /** Ends the running attempt, and plans its retry. */
+    /** Ends the running attempt, and plans its retry. An operator who cancels a run wants none. */
     JobRecord end(JobRecord record, Outcome outcome, String error, long now) {
         List<Attempt> attempts = new ArrayList<>(record.attempts());
         Attempt ended = attempts.getFirst();
@@ -136,17 +150,22 @@ public record JobPolicy(
                         outcome,
                         error));
         List<Retry> retries = new ArrayList<>(record.retries());
-        if (outcome != Outcome.SUCCEEDED && of.number() <= maxRetries && retries.size() < JobRecord.MAX_RETRIES)
+        boolean isFinal = outcome == Outcome.SUCCEEDED
+                || outcome == Outcome.CANCELLED
+                || of.number() > maxRetries
+                || retries.size() == JobRecord.MAX_RETRIES;
+        if (!isFinal)
             retries.add(new Retry(
                     of.scheduled(),
                     of.isTriggered(),
                     of.number() + 1,
                     now + Backoff.delay(retryDelay, of.number() - 1L, MAX_BACKOFF_FACTOR * retryDelay)));
         retries.sort(Comparator.comparingLong(Retry::due));
-        return record(record.cursor(), record.triggered(), retries, attempts);
+        String failure = outcome == Outcome.SUCCEEDED ? "" : isFinal ? attempts.getFirst().describe() : record.failure();
+        return record(record.cursor(), record.triggered(), retries, attempts, failure);
     }
 
-    private JobRecord record(long cursor, long triggered, List<Retry> retries, List<Attempt> attempts) {
-        return new JobRecord(schedule, cursor, next.applyAsLong(cursor), triggered, retries, attempts);
+    private JobRecord record(long cursor, long triggered, List<Retry> retries, List<Attempt> attempts, String failure) {
+        return new JobRecord(schedule, cursor, next.applyAsLong(cursor), triggered, retries, attempts, failure);
     }
 }

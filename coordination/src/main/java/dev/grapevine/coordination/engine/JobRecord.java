@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -16,9 +17,10 @@ import java.util.List;
  * @param triggered the last {@link JobControl#triggered} that was started
  * @param retries the earliest first
  * @param attempts the latest first
+ * @param failure the last final outcome, for people; empty if that was a success
  */
 public record JobRecord(
-        String schedule, long cursor, long next, long triggered, List<Retry> retries, List<Attempt> attempts)
+        String schedule, long cursor, long next, long triggered, List<Retry> retries, List<Attempt> attempts, String failure)
         implements Encodable {
     /** A time after all others. */
     public static final long NEVER = 1L << 48;
@@ -33,7 +35,7 @@ public record JobRecord(
     static final int MAX_RETRIES = 50;
 
     static final int MAX_ATTEMPTS = 5;
-    static final JobRecord NONE = new JobRecord("", 0, NEVER, 0, List.of(), List.of());
+    static final JobRecord NONE = new JobRecord("", 0, NEVER, 0, List.of(), List.of(), "");
 
     private static final int MIN_TEXT = 16;
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -43,7 +45,10 @@ public record JobRecord(
         RUNNING,
         SUCCEEDED,
         FAILED,
-        LOST
+        LOST,
+        TIMED_OUT,
+        CANCELLED,
+        SKIPPED
     }
 
     /** An attempt that is yet to be made, from the time {@code due} on. The first has the number 1. */
@@ -57,11 +62,25 @@ public record JobRecord(
         }
     }
 
-    /** An attempt that has started. */
+    /** An attempt that has started, or the first of some occurrences that were skipped. */
     public record Attempt(
             Retry of, String member, long token, long started, long durationMillis, Outcome outcome, String error)
             implements Encodable {
         private static final Attempt PROTOTYPE = new Attempt(Retry.PROTOTYPE, "", 0, 0, 0, Outcome.RUNNING, "");
+
+        /** Returns the rest of a sentence that begins with the job. */
+        public String describe() {
+            String phrase = switch (outcome) {
+                case RUNNING -> "runs on " + member;
+                case SUCCEEDED -> "has succeeded on " + member;
+                case FAILED -> "has failed on " + member;
+                case LOST -> "was lost with " + member;
+                case TIMED_OUT -> "has timed out on " + member;
+                case CANCELLED -> "was cancelled on " + member;
+                case SKIPPED -> "has skipped " + Instant.ofEpochMilli(of.scheduled);
+            };
+            return cut(error.isEmpty() ? phrase : phrase + ": " + error, MAX_TEXT);
+        }
 
         private Attempt withErrorCutAt(int chars) {
             return new Attempt(of, member, token, started, durationMillis, outcome, cut(error, chars));
@@ -117,7 +136,8 @@ public record JobRecord(
                 next,
                 triggered,
                 retries,
-                kept.stream().map(attempt -> attempt.withErrorCutAt(chars)).toList());
+                kept.stream().map(attempt -> attempt.withErrorCutAt(chars)).toList(),
+                cut(failure, chars));
     }
 
     private static String cut(String text, int chars) {
@@ -138,6 +158,7 @@ public record JobRecord(
                 millis(next, f),
                 millis(triggered, f),
                 f.list(retries, MAX_RETRIES, 4, Retry.PROTOTYPE),
-                f.list(attempts, MAX_ATTEMPTS, 11, Attempt.PROTOTYPE));
+                f.list(attempts, MAX_ATTEMPTS, 11, Attempt.PROTOTYPE),
+                f.hasMore(!failure.isEmpty()) ? f.string(failure, 0, 4 * MAX_TEXT) : "");
     }
 }

@@ -132,7 +132,20 @@ public final class JobTable {
         return Math.min(job.ageMillis(), group.epochMillis - due);
     }
 
-    /** Triggers, pauses or resumes a job, which this member need not have. Each step gets the timeout. */
+    /** Returns by how many milliseconds the job's schedule is ahead of the group's clock, which has then been set back. */
+    public long aheadMillis(JobMachine job) {
+        return clock.hasBeenRead() ? record(job.name).cursor() - clock.estimate() : 0;
+    }
+
+    /** Returns for how many milliseconds the oldest occurrence that still has a retry has been undone. */
+    public long retriedMillis(JobMachine job) {
+        return record(job.name).retries().stream()
+                .mapToLong(retry -> clock.estimate() - retry.scheduled())
+                .max()
+                .orElse(0);
+    }
+
+    /** Triggers, pauses, resumes or cancels a job, which this member need not have. Each step gets the timeout. */
     public void control(
             String job,
             JobControl.Action action,
@@ -155,9 +168,10 @@ public final class JobTable {
         if (jobs.get(job) instanceof JobMachine machine) machine.check();
     }
 
-    void onRead(String key) {
+    /** Returns how fit this member is for the job whose record another one reads. */
+    long onRead(String key) {
         JobMachine job = key.startsWith(Keys.JOB_RECORD) ? jobs.get(Keys.nameOf(key)) : null;
-        if (job != null) job.standby.onRead();
+        return job == null ? 0 : job.onRead();
     }
 
     void check() {

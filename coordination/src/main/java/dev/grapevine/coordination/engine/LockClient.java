@@ -6,8 +6,11 @@ import dev.grapevine.core.Limit;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.Invariant;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -16,12 +19,16 @@ import java.util.TreeMap;
  * a lock needs no renewals. In each epoch it tells the owners anew, so they need no replicas.
  */
 public final class LockClient {
+    /** For how long the application may hold a lock that others want, unless it names another time. */
+    static final long EXPECTED_HOLD_NANOS = 60_000_000_000L;
+
     private static final long RELEASE_TIMEOUT_NANOS = 1_000_000_000;
 
     private final Group group;
     private final int maxLocks;
     private final Map<Long, Acquisition> acquisitions = new LinkedHashMap<>();
     private final Map<Long, Runnable> releases = new LinkedHashMap<>(); // what to do once the owner has confirmed
+    private final Set<Acquisition> wanted = new LinkedHashSet<>();
     private int applicationLocks; // among the acquisitions; the others belong to jobs
     private boolean isClosed;
 
@@ -99,7 +106,44 @@ public final class LockClient {
             onExpired.run();
         };
         group.after(nanos, acquisition.onTimeout);
+        acquisition.expectNoEnd();
         return true;
+    }
+
+    /** Sets when a hold that others want counts as stuck, from now on. */
+    public void warnAfter(Acquisition acquisition, long nanos) {
+        long heldNanos = group.nowNanos - acquisition.grantedNanos;
+        acquisition.expectedNanos = heldNanos + Math.min(nanos, Long.MAX_VALUE - heldNanos);
+    }
+
+    /** Makes the owner call {@link Acquisition.Listener#onWanted} again if others are waiting. */
+    public void askIfWanted(Acquisition acquisition) {
+        if (acquisition.state == State.HELD) announce(acquisition);
+    }
+
+    void onWanted(long id) {
+        Acquisition acquisition = acquisitions.get(id);
+        if (acquisition == null || acquisition.state != State.HELD) return;
+        wanted.add(acquisition);
+        acquisition.listener.onWanted();
+    }
+
+    /** Returns the application's locks that others have asked for, and that are held for longer than expected. */
+    public List<String> stuck() {
+        return wanted.stream()
+                .filter(hold -> group.nowNanos - hold.grantedNanos > hold.expectedNanos)
+                .map(hold -> Keys.nameOf(hold.lock))
+                .toList();
+    }
+
+    /** Ends the hold of one of the application's locks for an operator. Returns whether this node has that hold. */
+    public boolean revoke(String name, long token) {
+        Optional<Acquisition> hold = acquisitions.values().stream()
+                .filter(each -> each.token == token && each.state != State.WAITING)
+                .filter(each -> each.lock.equals(Keys.LOCK + name))
+                .findFirst();
+        hold.ifPresent(found -> found.listener.onRevoked());
+        return hold.isPresent();
     }
 
     /** Ends a hold or a wait. Returns whether it had not ended before. */
@@ -126,6 +170,7 @@ public final class LockClient {
     private boolean forget(Acquisition acquisition) {
         acquisition.state = State.RELEASED;
         group.timers.cancel(acquisition.onTimeout);
+        wanted.remove(acquisition);
         return remove(acquisition);
     }
 
@@ -150,7 +195,7 @@ public final class LockClient {
         Acquisition acquisition = acquisitions.get(busy.id());
         if (acquisition == null || acquisition.state != State.WAITING) return;
         acquisition.holder = busy.holder();
-        if (acquisition.mode == Acquisition.Mode.WAIT) return;
+        if (acquisition.mode.waits()) return;
         forget(acquisition);
         acquisition.listener.onBusy(busy.holder(), busy.token());
     }

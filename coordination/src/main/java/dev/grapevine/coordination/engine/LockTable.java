@@ -9,9 +9,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The holders and waiters of the locks that this node owns. Only the holders in {@link RetainedSlots} outlast an epoch.
@@ -57,6 +61,8 @@ final class LockTable {
     private final Map<String, Lock> locks = new LinkedHashMap<>();
     private final Map<Ticket, GroupMessage.Acquire> deferred =
             new LinkedHashMap<>(); // until the sync, or the next epoch
+    private final Set<Ticket> standbys = new LinkedHashSet<>(); // among the waiters
+    private final Set<Lock> wanted = new LinkedHashSet<>(); // whose holders have not been told yet
     private int tickets; // in all locks
     private int grants;
 
@@ -73,6 +79,8 @@ final class LockTable {
         locks.values().forEach(group.timers::cancel);
         locks.values().removeIf(lock -> lock.holds.isEmpty() || !group.hasRetained(Group.slotOf(lock.name)));
         deferred.clear();
+        standbys.clear();
+        wanted.clear();
         tickets = 0;
         grants = 0;
         for (Lock lock : locks.values()) {
@@ -110,6 +118,21 @@ final class LockTable {
         CoverageProbe.HOLD_REPORTED.hit();
         lock.holds.add(new Hold(ticket, held.token(), true));
         tickets++;
+        if (firstEager(lock) != null) wanted.add(lock);
+    }
+
+    /** Returns the first waiter that is no standby. */
+    private @Nullable Ticket firstEager(Lock lock) {
+        for (Ticket waiter : lock.waiters) if (!standbys.contains(waiter)) return waiter;
+        return null;
+    }
+
+    /** Most holds end before this, so contention costs no messages. */
+    void onSecond() {
+        for (Lock lock : wanted)
+            if (lock.name.startsWith(Keys.LOCK))
+                for (Hold hold : lock.holds) group.send(hold.ticket.member, new GroupMessage.Wanted(hold.ticket.id));
+        wanted.clear();
     }
 
     void onAcquire(String from, GroupMessage.Acquire request) {
@@ -125,17 +148,20 @@ final class LockTable {
         GroupMessage.Busy status = status(lock, request.id());
         boolean takesIt = status.holder().isEmpty() && request.mode() != Acquisition.Mode.INSPECT;
         if (!takesIt) group.send(from, status);
-        if (takesIt || request.mode() == Acquisition.Mode.WAIT) {
+        if (request.mode() == Acquisition.Mode.STANDBY) standbys.add(ticket);
+        else if (request.mode() != Acquisition.Mode.INSPECT && !lock.holds.isEmpty()) wanted.add(lock);
+        if (takesIt || request.mode().waits()) {
             lock.waiters.add(ticket);
             tickets++;
         }
         advance(lock);
     }
 
-    /** A waiter can queue behind a hold that may have ended, but the others need to know. */
+    /** A waiter can queue behind a hold that may have ended, but the others need to know. A standby must see all waiters. */
     private boolean needsNoBarrier(GroupMessage.Acquire request) {
         Lock lock = locks.get(request.lock());
         return group.hasRetained(Group.slotOf(request.lock()))
+                && request.mode() != Acquisition.Mode.STANDBY
                 && (lock == null
                         || request.mode() == Acquisition.Mode.WAIT
                         || lock.holds.stream().allMatch(Hold::isConfirmed));
@@ -156,7 +182,10 @@ final class LockTable {
         for (Lock lock : List.copyOf(locks.values())) if (lock.removeHolds(hold -> !hold.isConfirmed)) advance(lock);
         Map<Ticket, GroupMessage.Acquire> requests = new LinkedHashMap<>(deferred);
         deferred.clear();
-        requests.forEach((ticket, request) -> onAcquire(ticket.member, request));
+        for (boolean isStandby : new boolean[] {false, true})
+            requests.forEach((ticket, request) -> {
+                if (isStandby == (request.mode() == Acquisition.Mode.STANDBY)) onAcquire(ticket.member, request);
+            });
         Invariant.check(
                 deferred.isEmpty() || grants == maxGrants,
                 "after the barrier, a request waits only for the next epoch");
@@ -168,6 +197,7 @@ final class LockTable {
         Ticket ticket = new Ticket(from, release.id());
         group.send(from, new GroupMessage.Released(release.id()));
         Lock lock = locks.get(release.lock());
+        standbys.remove(ticket);
         if (deferred.remove(ticket) != null || lock == null) return;
         if (!lock.removeHolds(hold -> hold.ticket.equals(ticket)) && lock.waiters.remove(ticket)) tickets--;
         advance(lock);
@@ -176,6 +206,7 @@ final class LockTable {
     private void advance(Lock lock) {
         Invariant.check(tickets >= lock.holds.size() + lock.waiters.size(), "each holder and waiter is counted");
         if (!lock.holds.isEmpty()) return;
+        wanted.remove(lock);
         if (lock.waiters.isEmpty()) {
             locks.remove(lock.name);
             group.timers.cancel(lock);
@@ -185,7 +216,11 @@ final class LockTable {
         if (reservedNanos > 0) CoverageProbe.LOCK_RESERVED.hit();
         if (reservedNanos > 0) group.after(reservedNanos, lock);
         else if (grants < maxGrants) {
-            Hold hold = new Hold(lock.waiters.remove(), (group.view.epoch() << EPOCH_SHIFT) + grants++, true);
+            Ticket next = Objects.requireNonNullElse(firstEager(lock), lock.waiters.getFirst());
+            lock.waiters.remove(next);
+            standbys.remove(next);
+            if (firstEager(lock) != null) wanted.add(lock);
+            Hold hold = new Hold(next, (group.view.epoch() << EPOCH_SHIFT) + grants++, true);
             lock.holds.add(hold);
             Invariant.check(lock.holds.size() == 1, "a lock is granted only while nobody holds it");
             Invariant.check(grants <= maxGrants, "the tokens of an epoch lie below those of the next");

@@ -21,7 +21,7 @@ final class RegisterReads {
         private final long id = group.nextId();
         private final Convergecast members;
         private final Runnable report;
-        private Clocks clocks = Clocks.NONE;
+        private Survey survey = Survey.NONE;
         private int unanswered; // each answers once, for as much of its subtree as it has reached
 
         private Answers(BitSet awaited, Consumer<Answers> onReport) {
@@ -38,8 +38,8 @@ final class RegisterReads {
             else group.timers.cancel(report);
         }
 
-        private void add(BitSet more, Clocks theirs) {
-            clocks = clocks.plus(theirs);
+        private void add(BitSet more, Survey theirs) {
+            survey = survey.plus(theirs);
             members.add(more, group.nowNanos);
             if (members.isComplete() || unanswered == 0) report.run();
         }
@@ -65,10 +65,10 @@ final class RegisterReads {
      * Asks all members. Calls back once all have answered, and never if the epoch ends first, this node is no member, or the
      * members lack a majority of the voters.
      */
-    Answers start(List<Register> written, List<String> keys, Consumer<Clocks> onDone) {
+    Answers start(List<Register> written, List<String> keys, Consumer<Survey> onDone) {
         MemberTree tree = group.view.tree();
         Answers answers = new Answers(tree.all(), some -> {
-            if (some.members.isComplete()) onDone.accept(some.clocks);
+            if (some.members.isComplete()) onDone.accept(some.survey);
             else {
                 CoverageProbe.READ_BYPASSED_TREE.hit();
                 some.ask(some.missing(), written, keys, 0);
@@ -80,16 +80,16 @@ final class RegisterReads {
     }
 
     /** Passes a request on if it asks for that, and calls back once with the answer. */
-    void forward(Read request, Consumer<ReadDone> onDone) {
+    void forward(Read request, long fitness, Consumer<ReadDone> onDone) {
         MemberTree.Node self = request.subtreeMillis() == 0 || open.size() >= Group.MAX_REQUESTS
                 ? null
                 : group.view.tree().node(group.self);
         Answers answers = new Answers(self == null ? group.ownPosition() : self.subtree(), some -> {
             some.cancel();
-            onDone.accept(new ReadDone(request.id(), some.members.reported(), some.clocks));
+            onDone.accept(new ReadDone(request.id(), some.members.reported(), some.survey.clocks(), some.survey.fitness()));
         });
         if (self != null) answers.ask(self.children(), request.written(), request.keys(), request.subtreeMillis());
-        answers.add(group.ownPosition(), Clocks.of(group.epochMillis));
+        answers.add(group.ownPosition(), new Survey(Clocks.of(group.epochMillis), fitness));
     }
 
     /** An answer that comes late may overlap a direct one, and must not count a clock twice. */
@@ -99,7 +99,7 @@ final class RegisterReads {
                 || !answer.members().get(group.view.tree().position(from))
                 || answer.members().intersects(answers.members.reported())) return;
         answers.unanswered--;
-        answers.add(answer.members(), answer.clocks());
+        answers.add(answer.members(), new Survey(answer.clocks(), answer.fitness()));
     }
 
     void onEpoch() {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -43,11 +44,11 @@ public final class Registers {
         final long id = group.nextId();
         final List<Register> written;
         final List<String> read;
-        final Consumer<List<Long>> onDone;
+        final Consumer<Survey> onDone;
         final Consumer<Failure> onFailure;
         RegisterReads.Answers answers;
 
-        Round(List<Register> written, List<String> read, Consumer<List<Long>> onDone, Consumer<Failure> onFailure) {
+        Round(List<Register> written, List<String> read, Consumer<Survey> onDone, Consumer<Failure> onFailure) {
             this.written = written;
             this.read = read;
             this.onDone = onDone;
@@ -56,9 +57,9 @@ public final class Registers {
         }
 
         RegisterReads.Answers send() {
-            return reads.start(written, read, clocks -> {
+            return reads.start(written, read, survey -> {
                 end();
-                onDone.accept(clocks.toList());
+                onDone.accept(survey);
             });
         }
 
@@ -86,11 +87,11 @@ public final class Registers {
     private final Map<Long, Round> rounds = new LinkedHashMap<>();
 
     private final RegisterReads reads;
-    private final Consumer<String> onRead;
+    private final ToLongFunction<String> onRead;
     private List<Owner> fellowVoters = List.of(); // empty unless this node votes
 
-    /** @param onRead gets the keys that any member reads */
-    Registers(Group group, Consumer<String> onRead) {
+    /** @param onRead gets the keys that any member reads, and returns this member's {@link JobFitness} or 0 */
+    Registers(Group group, ToLongFunction<String> onRead) {
         this.group = group;
         this.onRead = onRead;
         reads = new RegisterReads(group);
@@ -132,11 +133,10 @@ public final class Registers {
 
     void write(Register register, long timeoutNanos, Runnable onDone, Consumer<Failure> onFailure) {
         merge(register);
-        start(new Round(List.of(register), List.of(), clocks -> onDone.run(), onFailure), timeoutNanos);
+        start(new Round(List.of(register), List.of(), survey -> onDone.run(), onFailure), timeoutNanos);
     }
 
-    /** @param onDone gets the members' wall clocks, in ascending order */
-    void read(List<String> keys, long timeoutNanos, Consumer<List<Long>> onDone, Consumer<Failure> onFailure) {
+    void read(List<String> keys, long timeoutNanos, Consumer<Survey> onDone, Consumer<Failure> onFailure) {
         start(new Round(List.of(), keys, onDone, onFailure), timeoutNanos);
     }
 
@@ -153,8 +153,7 @@ public final class Registers {
 
     void onRead(String from, GroupMessage.Read read) {
         read.written().forEach(this::onWritten);
-        read.keys().forEach(onRead);
-        reads.forward(read, answer -> {
+        reads.forward(read, read.keys().stream().mapToLong(onRead).max().orElse(0), answer -> {
             for (String key : read.keys()) sendCopy(from, key);
             group.send(from, answer);
         });

@@ -25,10 +25,9 @@ record JobMethod(String name, Schedule schedule, JobOptions options, BeanMethod 
         checkSignature(method);
         String name = resolve.apply(job.name());
         if (name.isEmpty()) throw new IllegalArgumentException("name must not be empty");
-        JobOptions options = new JobOptions(
-                job.misfire(),
-                duration("misfireThreshold", resolve.apply(job.misfireThreshold())),
-                job.retries(),
+        JobOptions options = JobOptions.DEFAULT.withMisfire(job.misfire(),
+                duration("misfireThreshold", resolve.apply(job.misfireThreshold())))
+.withRetries(job.retries(),
                 duration("retryDelay", resolve.apply(job.retryDelay())));
         return parseSchedule(resolve.apply(job.cron()), resolve.apply(job.zone()), resolve.apply(job.fixedRate()))
                 .map(schedule -> new JobMethod(name, schedule, options, method));

@@ -48,6 +48,9 @@ public final class HealthMonitor {
             Kind.RPC_FAILING,
             Kind.SERVICE_NOT_REGISTERED,
             Kind.CACHE_UNRELIABLE,
+            Kind.JOB_STUCK,
+            Kind.LOCK_STUCK,
+            Kind.DEFINITIONS_DIFFER,
             Kind.LISTENER_STALLED,
             Kind.OPERATION_FAILING);
 
@@ -64,6 +67,8 @@ public final class HealthMonitor {
     private final List<NodeHealth.Check> checks = new CopyOnWriteArrayList<>();
     private final Map<Kind, Merged> merged = new ConcurrentHashMap<>();
     private final Map<Kind, Long> loggedNanos = new EnumMap<>(Kind.class); // when last seen; used by one tick at a time
+
+    private volatile boolean wasUnready;
 
     /** @param isReady tells whether a node that has synced is ready in spite of these faults */
     public HealthMonitor(
@@ -105,6 +110,7 @@ public final class HealthMonitor {
             }
         }
         NodeHealth health = health();
+        wasUnready = !health.isReady();
         log(health);
         return health;
     }
@@ -123,6 +129,11 @@ public final class HealthMonitor {
                 found.values().stream().map(this::merge).toList(),
                 Duration.ofNanos(machine.stalenessNanos(driver.machineNanos())),
                 machine.hasSynced() && isReady.test(found.keySet()));
+    }
+
+    /** Returns whether the node was not ready at the last tick. */
+    public boolean wasUnready() {
+        return wasUnready;
     }
 
     /** Returns whether the node has finished its initial sync. */

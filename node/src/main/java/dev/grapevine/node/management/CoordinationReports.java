@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 
-/** Reports the jobs, locks and rate limiters of all groups, and controls jobs. This node need not be in any group. */
+/** Reports the jobs, locks and rate limiters of all groups, controls jobs and releases locks. This node need not be in any group. */
 record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> extensions, PeerClient peers) {
     private static final Comparator<JobInfo> BY_PROGRESS = Comparator.<JobInfo>comparingLong(
                     job -> job.runs().isEmpty() ? 0 : job.runs().getFirst().token())
@@ -119,12 +119,14 @@ record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> ex
         var answers = ask(CoordinationReport.Part.JOBS, request.group(), request.job(), Paging.FIRST);
         TreeMap<String, List<String>> membersByGroup = new TreeMap<>();
         boolean hasRunner = false;
+        boolean isRunning = false;
         for (var answer : answers.values().entrySet())
             for (JobInfo job : answer.getValue().jobs()) {
                 membersByGroup
                         .computeIfAbsent(job.group(), absent -> new ArrayList<>())
                         .add(answer.getKey());
                 hasRunner |= !job.members().isEmpty();
+                isRunning |= job.runs().stream().anyMatch(run -> run.outcome().equals("running"));
             }
         if (membersByGroup.isEmpty() || request.job().isEmpty())
             throw ManagementException.invalid(
@@ -132,6 +134,8 @@ record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> ex
         if (membersByGroup.size() > 1)
             throw ManagementException.invalid("several groups have a job '" + request.job()
                     + "': add --group with one of " + PeerClient.list(membersByGroup.keySet()));
+        if (request.action() == ManagementRequest.JobAction.CANCEL && !isRunning)
+            throw ManagementException.refused("no run of job '" + request.job() + "' is under way");
         var exact = new ManagementRequest.ControlJob(
                 membersByGroup.firstKey(), request.job(), request.action(), request.mode());
         String member =
@@ -158,10 +162,43 @@ record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> ex
         throw ManagementException.refused("group " + group + " is not available, so nothing was changed: " + problem);
     }
 
-    void controlHere(ManagementRequest.ControlJob request) {
-        boolean isConfirmed = groups(request.group()).stream()
+    /** The holder ends the hold itself, so its code is told, and the next holder gets a higher token like any other. */
+    WritePlan plan(ManagementRequest.ReleaseLock request) {
+        var answers = ask(CoordinationReport.Part.LOCKS, request.group(), request.lock(), Paging.FIRST);
+        TreeMap<String, LockInfo> holdByGroup = new TreeMap<>();
+        for (CoordinationReport answer : answers.values().values())
+            for (LockInfo use : answer.locks())
+                if (use.token() != 0 && (request.token() == 0 || request.token() == use.token()))
+                    holdByGroup.merge(use.group(), use, BinaryOperator.maxBy(Comparator.comparingLong(LockInfo::token)));
+        if (holdByGroup.isEmpty() || request.lock().isEmpty())
+            throw ManagementException.invalid("no member that responds holds a lock '" + request.lock() + "'"
+                    + (request.token() == 0 ? "" : " with token " + request.token()) + ": 'grapevine locks' lists them");
+        if (holdByGroup.size() > 1)
+            throw ManagementException.invalid("several groups have a lock '" + request.lock()
+                    + "': add --group with one of " + PeerClient.list(holdByGroup.keySet()));
+        LockInfo hold = holdByGroup.firstEntry().getValue();
+        var exact = new ManagementRequest.ReleaseLock(hold.group(), hold.name(), hold.token(), request.mode());
+        return new WritePlan(
+                "release lock " + hold.name() + " of group " + hold.group() + ", which " + hold.member()
+                        + " holds with token " + hold.token(),
+                List.of(),
+                audit -> peers.ask(List.of(hold.member()), new PeerRequest.ReleaseOwnLock(exact, audit))
+                        .describeErrors("it was not confirmed by"));
+    }
+
+    void releaseHere(ManagementRequest.ReleaseLock request) {
+        if (!group(request.group()).release(request.lock(), request.token()))
+            throw ManagementException.refused("that hold has already ended");
+    }
+
+    private ManagedGroup group(String name) {
+        return groups(name).stream()
                 .findFirst()
-                .orElseThrow(() -> ManagementException.refused("is not in group " + request.group()))
+                .orElseThrow(() -> ManagementException.refused("is not in group " + name));
+    }
+
+    void controlHere(ManagementRequest.ControlJob request) {
+        boolean isConfirmed = group(request.group())
                 .control(request.job(), request.action())
                 .thenApply(done -> true)
                 .completeOnTimeout(false, PeerClient.TIMEOUT_NANOS, TimeUnit.NANOSECONDS) // as if a peer had asked

@@ -207,6 +207,7 @@ public final class LocalManagement {
             case ManagementRequest.ImportSetAside input -> imports.planImportSetAside(input);
             case ManagementRequest.DiscardSetAside discard -> imports.planDiscardSetAside(discard.collections());
             case ManagementRequest.ControlJob control -> groups.plan(control);
+            case ManagementRequest.ReleaseLock release -> groups.plan(release);
             case ManagementRequest.InstallKey install -> keys.planInstall(install.key());
             case ManagementRequest.UseKey use -> keys.planUse(use.fingerprint());
             case ManagementRequest.RemoveKey remove -> keys.planRemove(remove.fingerprint());
@@ -254,6 +255,7 @@ public final class LocalManagement {
             case PeerRequest.SetOwnQuota quota ->
                 replicated.setQuota(quota.collection(), quota.bytes()).join();
             case PeerRequest.ControlOwnJob control -> groups.controlHere(control.request());
+            case PeerRequest.ReleaseOwnLock release -> groups.releaseHere(release.request());
             case PeerRequest.InstallOwnKey install -> ownKeys.install(install.wrapped());
             case PeerRequest.UseOwnKey use -> ownKeys.use(use.fingerprint());
             case PeerRequest.RemoveOwnKey remove -> ownKeys.remove(remove.fingerprint());

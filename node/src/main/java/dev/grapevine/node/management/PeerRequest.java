@@ -53,6 +53,8 @@ sealed interface PeerRequest<R extends Record> {
 
     record ControlOwnJob(ManagementRequest.ControlJob request, Audit audit) implements Write {}
 
+    record ReleaseOwnLock(ManagementRequest.ReleaseLock request, Audit audit) implements Write {}
+
     record UseOwnKey(String fingerprint, Audit audit) implements Write {}
 
     record RemoveOwnKey(String fingerprint, Audit audit) implements Write {}

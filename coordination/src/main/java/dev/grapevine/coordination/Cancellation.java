@@ -1,0 +1,35 @@
+package dev.grapevine.coordination;
+
+import dev.grapevine.runtime.Driver;
+import org.jspecify.annotations.Nullable;
+
+/** Interrupts a thread while it runs the application's code, and not afterwards. Thread-safe. */
+final class Cancellation {
+    private final Driver driver;
+    private @Nullable Thread thread; // guarded by this
+    private boolean isCancelled; // guarded by this
+
+    Cancellation(Driver driver) {
+        this.driver = driver;
+    }
+
+    /** Returns whether this thread may start the code. It must then call {@link #exit}. */
+    synchronized boolean enter() {
+        if (!isCancelled) thread = Thread.currentThread();
+        return !isCancelled;
+    }
+
+    synchronized void exit() {
+        thread = null;
+        Thread.interrupted();
+    }
+
+    synchronized void cancel() {
+        if (!isCancelled && thread != null) driver.interrupt(thread);
+        isCancelled = true;
+    }
+
+    synchronized boolean isCancelled() {
+        return isCancelled;
+    }
+}

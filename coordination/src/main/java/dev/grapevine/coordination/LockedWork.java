@@ -1,0 +1,82 @@
+package dev.grapevine.coordination;
+
+import dev.grapevine.Subscription;
+import dev.grapevine.coordination.engine.GroupMachine;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One call of {@link DistributedLock#callWithLock}. The lease never reaches a future of the caller, which may be abandoned. */
+@SuppressWarnings("FutureReturnValueIgnored") // each outcome completes the result
+final class LockedWork<T extends @Nullable Object> {
+    private static final Logger LOG = LoggerFactory.getLogger(Coordination.class);
+
+    private final GroupRunner runner;
+    private final DistributedLock.Computation<T> work;
+    private final CompletableFuture<T> result;
+    private final Cancellation cancellation;
+    private final List<Runnable> callersLeases = ThreadBindings.current();
+
+    LockedWork(GroupRunner runner, DistributedLock.Computation<T> work) {
+        this.runner = runner;
+        this.work = work;
+        result = runner.driver.promise();
+        cancellation = new Cancellation(runner.driver);
+    }
+
+    CompletableFuture<T> start(CompletableFuture<Lease> acquisition) {
+        acquisition.whenCompleteAsync(
+                (lease, error) -> {
+                    if (error != null) result.completeExceptionally(error);
+                    else if (result.isDone()) lease.release();
+                    else runUnder(lease);
+                },
+                runner.driver.executor());
+        return result;
+    }
+
+    private void runUnder(Lease lease) {
+        CompletableFuture<Void> ended = runner.driver.promise();
+        lease.onLost(() -> {
+            cancellation.cancel();
+            ended.completeOnTimeout(null, GroupMachine.CANCELLATION_GRACE_NANOS, TimeUnit.NANOSECONDS)
+                    .join(); // the next holder waits for this listener
+        });
+        try {
+            T value = call(lease);
+            finish(lease, ended, value, null);
+        } catch (Exception e) {
+            finish(lease, ended, null, e);
+        } catch (Error e) {
+            finish(lease, ended, null, e);
+            throw e;
+        }
+    }
+
+    private @Nullable T call(Lease lease) throws Exception {
+        if (!lease.isHeld() || !cancellation.enter()) return null;
+        Subscription inherited = ThreadBindings.bind(callersLeases);
+        Subscription own = lease.bindToCurrentThread();
+        try (inherited;
+                own) {
+            return work.call(lease);
+        } finally {
+            cancellation.exit();
+        }
+    }
+
+    private void finish(Lease lease, CompletableFuture<Void> ended, @Nullable T value, @Nullable Throwable thrown) {
+        CompletableFuture<Void> released = lease.release();
+        ended.complete(null);
+        LeaseLostException loss = lease.loss(thrown);
+        Throwable error = loss == null ? thrown : loss;
+        released.thenRun(() -> {
+            if (error == null) result.complete(value);
+            else if (!result.completeExceptionally(error))
+                LOG.warn("{}: work under {} has failed after its caller gave up", runner.node.name(), lease, error);
+        });
+    }
+}
