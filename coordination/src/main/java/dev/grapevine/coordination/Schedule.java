@@ -17,11 +17,13 @@ public final class Schedule {
     }
 
     /**
-     * Returns a cron schedule. A time that a change to daylight saving time skips occurs at that change, and one that is repeated
-     * occurs once. An expression that matches every hour simply goes on.
+     * Returns a cron schedule. Six fields give the times of Spring's {@code CronExpression}, with two exceptions for daylight
+     * saving time. A time that the clocks skip occurs at the change, unless the expression matches every hour. A time that
+     * they repeat occurs once, unless the expression matches every hour or several minutes of an hour.
      *
      * @param expression five fields as in crontab(5), six with the second first as in Spring, or a macro such as {@code @daily}
-     * @throws IllegalArgumentException if it is invalid, or matches no date
+     * @throws IllegalArgumentException if it is invalid or matches no date, or if the number in a day such as {@code 15W}
+     *     or {@code L-3} is above 27
      */
     public static Schedule cron(String expression, ZoneId zone) {
         return new Schedule(expression.strip() + " " + zone, new CronTimes(expression, zone)::next);
