@@ -147,6 +147,7 @@ final class LocalNode implements Grapevine {
         Logger log = binding.isSimulated() ? NOPLogger.NOP_LOGGER : LOG;
         BlockingCalls blocking = new BlockingCalls(name, driver, binding.isSimulated());
         Spans spans = new Spans(name, driver, config.tracing);
+        if (config.tracing != null) driver.propagate(spans::capture);
         FailingOperations operations = new FailingOperations(driver::machineNanos);
         long bufferBytes = machine.settings().protocols().bufferBytes();
 

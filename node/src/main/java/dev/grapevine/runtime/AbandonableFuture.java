@@ -1,7 +1,6 @@
 package dev.grapevine.runtime;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
@@ -9,13 +8,14 @@ import org.jspecify.annotations.Nullable;
  * The future of a driver. If its result must be released, as a lock must, it follows the stages that depend on it, and refuses a
  * result that none of them would pass on: in {@code acquire().thenAccept(work).orTimeout(...)} the timeout ends only the last stage.
  */
-public abstract class AbandonableFuture<T> extends CompletableFuture<T> {
+public abstract class AbandonableFuture<T> extends TracedFuture<T> {
     private final @Nullable AbandonableFuture<?> resource; // the first of the chain; null for any other result
     private final List<AbandonableFuture<?>> stages;
 
     /** @param isResource see {@link Driver#resourcePromise} */
     @SuppressWarnings("this-escape") // only to a field of its own
-    protected AbandonableFuture(boolean isResource) {
+    protected AbandonableFuture(Contexts contexts, boolean isResource) {
+        super(contexts);
         resource = isResource ? this : null;
         stages = isResource ? new CopyOnWriteArrayList<>() : List.of();
     }
@@ -23,6 +23,7 @@ public abstract class AbandonableFuture<T> extends CompletableFuture<T> {
     /** Creates a stage that depends on another. */
     @SuppressWarnings("this-escape") // the parent only asks whether it is done
     protected AbandonableFuture(AbandonableFuture<?> parent) {
+        super(parent.contexts);
         boolean isFollowed = parent.awaitsResource();
         resource = isFollowed ? parent.resource : null;
         stages = isFollowed ? new CopyOnWriteArrayList<>() : List.of();

@@ -104,9 +104,7 @@ public interface Driver extends AutoCloseable {
      * Returns the future of a result that is known before the machine has taken its command. It is complete, except in a
      * simulation, where the machine runs only while the caller waits.
      */
-    default <T> CompletableFuture<T> acknowledge(T result) {
-        return CompletableFuture.completedFuture(result);
-    }
+    <T> CompletableFuture<T> acknowledge(T result);
 
     /** Like {@link #submit}, with the future of {@link #command(Command)} instead of a callback. */
     CompletableFuture<Object> commandLazily(Supplier<Command> command);
@@ -164,6 +162,9 @@ public interface Driver extends AutoCloseable {
 
     /** Returns the executor for listeners. It never blocks or runs a task on the calling thread, and reports exceptions. */
     Executor listenerExecutor();
+
+    /** Lets the stages of all later futures run in the trace of whoever adds them; see {@link TracedFuture}. */
+    void propagate(TracedFuture.Contexts contexts);
 
     /** Returns a new incomplete future on this driver's clock. */
     <T> CompletableFuture<T> promise();

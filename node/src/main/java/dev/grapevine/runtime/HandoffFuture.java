@@ -19,8 +19,8 @@ final class HandoffFuture<T> extends AbandonableFuture<T> {
     private final CompletableFuture<Runnable> handoff = new CompletableFuture<>();
 
     /** @param isResource see {@link Driver#resourcePromise} */
-    HandoffFuture(boolean isResource) {
-        super(isResource);
+    HandoffFuture(Contexts contexts, boolean isResource) {
+        super(contexts, isResource);
     }
 
     private HandoffFuture(HandoffFuture<?> parent) {
@@ -29,7 +29,7 @@ final class HandoffFuture<T> extends AbandonableFuture<T> {
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return awaitsResource() ? new HandoffFuture<>(this) : new CompletableFuture<>();
+        return awaitsResource() ? new HandoffFuture<>(this) : super.newIncompleteFuture();
     }
 
     /** Passes the task that completes this future to its waiter. Returns false if another thread must run it. */

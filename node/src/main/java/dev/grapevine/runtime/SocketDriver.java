@@ -4,6 +4,7 @@ import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.tracing.Tracing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -39,6 +40,7 @@ public final class SocketDriver implements Driver {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final Set<CompletableFuture<Void>> delays = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable EventLoopPool> pool = new AtomicReference<>();
+    private volatile TracedFuture.Contexts contexts = TracedFuture.Contexts.NONE;
 
     SocketDriver(MachineRunner runner, Address address) {
         this.loop = runner.loop;
@@ -123,8 +125,14 @@ public final class SocketDriver implements Driver {
     }
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // the stage completes the result
     public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
-        return external;
+        CompletableFuture<T> adopted = new TracedFuture<>(contexts);
+        external.whenComplete((result, error) -> {
+            if (error == null) adopted.complete(result);
+            else adopted.completeExceptionally(error);
+        });
+        return adopted;
     }
 
     @Override
@@ -261,14 +269,30 @@ public final class SocketDriver implements Driver {
         }
     }
 
+    /** The tracing library is application code, so the event loop does not call it. */
+    @Override
+    public void propagate(TracedFuture.Contexts source) {
+        contexts = () -> {
+            Tracing.Snapshot context = loop.isLoopThread() ? null : source.capture();
+            return context == null ? null : () -> loop.isLoopThread() ? () -> {} : context.activate();
+        };
+    }
+
+    @Override
+    public <T> CompletableFuture<T> acknowledge(T result) {
+        CompletableFuture<T> future = new TracedFuture<>(contexts);
+        future.complete(result);
+        return future;
+    }
+
     @Override
     public <T> CompletableFuture<T> promise() {
-        return new HandoffFuture<>(false);
+        return new HandoffFuture<>(contexts, false);
     }
 
     @Override
     public <T> CompletableFuture<T> resourcePromise() {
-        return new HandoffFuture<>(true);
+        return new HandoffFuture<>(contexts, true);
     }
 
     @Override

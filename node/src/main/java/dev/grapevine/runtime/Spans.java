@@ -3,6 +3,7 @@ package dev.grapevine.runtime;
 import dev.grapevine.tracing.Operation;
 import dev.grapevine.tracing.Tracing;
 import dev.grapevine.tracing.Tracing.Scope;
+import dev.grapevine.tracing.Tracing.Snapshot;
 import dev.grapevine.tracing.Tracing.Span;
 import dev.grapevine.wire.Headers;
 import java.util.ArrayList;
@@ -139,6 +140,35 @@ public final class Spans {
         return new GuardedSpan(null);
     }
 
+    /** Returns this thread's trace context; null outside a trace. */
+    public @Nullable Snapshot capture() {
+        try {
+            Snapshot context = tracing == null ? null : tracing.capture();
+            if (context != null) return () -> activate(context);
+        } catch (RuntimeException e) {
+            warn("cannot capture a context", e);
+        }
+        return null;
+    }
+
+    private Scope activate(Snapshot context) {
+        try {
+            Scope scope = context.activate();
+            return () -> close(scope);
+        } catch (RuntimeException e) {
+            warn("cannot activate a context", e);
+            return () -> {};
+        }
+    }
+
+    private void close(Scope scope) {
+        try {
+            scope.close();
+        } catch (RuntimeException e) {
+            warn("cannot close a scope", e);
+        }
+    }
+
     private Map<String, String> allAttributes(Operation.Kind kind, String name, Map<String, String> specific) {
         Map<String, String> all = new TreeMap<>(specific);
         all.put("grapevine.member", node);
@@ -184,23 +214,7 @@ public final class Spans {
 
         @Override
         public Scope activate() {
-            try {
-                if (span != null) {
-                    Scope scope = span.activate();
-                    return () -> close(scope);
-                }
-            } catch (RuntimeException e) {
-                warn("cannot activate a span", e);
-            }
-            return () -> {};
-        }
-
-        private void close(Scope scope) {
-            try {
-                scope.close();
-            } catch (RuntimeException e) {
-                warn("cannot close the scope of a span", e);
-            }
+            return span == null ? () -> {} : Spans.this.activate(span::activate);
         }
 
         @Override

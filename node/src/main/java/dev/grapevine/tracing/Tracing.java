@@ -17,6 +17,22 @@ public interface Tracing {
      */
     Span start(Operation operation);
 
+    /**
+     * Captures this thread's context for a stage of one of the node's futures, or for the work under a lock, which run later.
+     *
+     * @return null outside a trace, which is the default
+     */
+    default @Nullable Snapshot capture() {
+        return null;
+    }
+
+    /** A thread's context, which any thread may activate. */
+    @FunctionalInterface
+    interface Snapshot {
+        /** Sets this thread's context. */
+        Scope activate();
+    }
+
     /** An operation that is under way. */
     interface Span {
         /** Returns the headers with which a receiver continues the trace. Called once, and only for an outgoing span. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class HandoffFutureTest {
-    private final HandoffFuture<String> future = new HandoffFuture<>(false);
+    private final HandoffFuture<String> future = new HandoffFuture<>(TracedFuture.Contexts.NONE, false);
     private final Runnable completion =
             () -> future.complete(Thread.currentThread().getName());
 
@@ -63,9 +63,9 @@ class HandoffFutureTest {
     @Test
     void aWaitThatEndsEarlyCancelsOnlyAResource() {
         for (boolean isResource : List.of(false, true)) {
-            HandoffFuture<String> timedOut = new HandoffFuture<>(isResource);
+            HandoffFuture<String> timedOut = new HandoffFuture<>(TracedFuture.Contexts.NONE, isResource);
             assertThatThrownBy(() -> timedOut.get(1, TimeUnit.NANOSECONDS)).isInstanceOf(TimeoutException.class);
-            HandoffFuture<String> interrupted = new HandoffFuture<>(isResource);
+            HandoffFuture<String> interrupted = new HandoffFuture<>(TracedFuture.Contexts.NONE, isResource);
             Thread.currentThread().interrupt();
             assertThatThrownBy(interrupted::get).isInstanceOf(InterruptedException.class);
             assertThat(List.of(timedOut.isCancelled(), interrupted.isCancelled()))

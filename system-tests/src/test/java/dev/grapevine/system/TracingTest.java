@@ -10,9 +10,13 @@ import dev.grapevine.RingOptions;
 import dev.grapevine.RpcException;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.Topic;
+import dev.grapevine.WriteResult;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.JobOptions;
 import dev.grapevine.coordination.Jobs;
+import dev.grapevine.coordination.Lease;
+import dev.grapevine.coordination.RateLimit;
+import dev.grapevine.coordination.RateLimiter;
 import dev.grapevine.coordination.Schedule;
 import dev.grapevine.micrometer.ObservationTracing;
 import dev.grapevine.opentelemetry.OpenTelemetryTracing;
@@ -48,6 +52,9 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -122,6 +129,45 @@ class TracingTest {
                         "grapevine.peer=node-0");
         assertThat(attributes(SpanKind.CONSUMER))
                 .contains("messaging.destination.name=quotes", "grapevine.peer=node-1");
+    }
+
+    @Test
+    void theAsynchronousStagesOfEveryKindOfFutureContinueTheTrace() {
+        for (int node = 0; node < 3; node++) jobs(node);
+        price(1).onRequest(request -> request.respond("3"));
+        jobs(1).schedule("report", Schedule.cron("0 0 29 2 *", ZoneOffset.UTC), run -> {});
+        RateLimiter limiter = group(0).rateLimiter("logins", RateLimit.of(1, ofSeconds(1)));
+        cluster.runFor(ofSeconds(30));
+        Map<String, Supplier<CompletableFuture<?>>> operations = Map.of(
+                "request", () -> price(0).request("node-1", ""),
+                "publish", () -> topic(0, "t").publish("").thenCompose(sent -> sent.deliveredToAll(ofSeconds(5))),
+                "put", () -> cluster.node(0).state().lwwMap("m", Codec.STRING).put("k", "v").thenCompose(WriteResult::replicatedToAll),
+                "lock", () -> group(0).lock("l").acquire(ofSeconds(5)).thenCompose(Lease::release),
+                "limit", () -> limiter.tryAcquire("ann"),
+                "trigger", () -> jobs(0).trigger("report"),
+                "timeout", () -> cluster.node(0).newFuture());
+        operations.forEach((name, operation) -> inSpan(
+                name,
+                () -> operation
+                        .get()
+                        .orTimeout(5, TimeUnit.SECONDS)
+                        .handleAsync((result, error) -> true, task -> cluster.after(ofSeconds(1), task))
+                        .thenRunAsync(() -> inSpan("stage", () -> {}))));
+
+        assertThat(paths())
+                .containsAll(operations.keySet().stream()
+                        .map(name -> name + " > stage")
+                        .toList());
+    }
+
+    @Test
+    void theWorkUnderALockContinuesTheTraceOfItsOwnCaller() {
+        for (int node = 0; node < 3; node++) group(node);
+        cluster.runFor(ofSeconds(30));
+        for (String caller : List.of("a", "b"))
+            inSpan(caller, () -> group(0).lock("l").withLock(ofSeconds(5), lease -> inSpan(caller, () -> {})));
+
+        assertThat(paths()).containsExactlyInAnyOrder("a > a", "b > b");
     }
 
     @Test
@@ -259,8 +305,11 @@ class TracingTest {
     }
 
     private Jobs jobs(int node) {
-        return Coordination.open(cluster.node(node), "shop", RingOptions.exclusive(3))
-                .jobs();
+        return group(node).jobs();
+    }
+
+    private Coordination group(int node) {
+        return Coordination.open(cluster.node(node), "shop", RingOptions.exclusive(3));
     }
 
     private void inSpan(String name, Runnable code) {

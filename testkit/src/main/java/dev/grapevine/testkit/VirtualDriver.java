@@ -10,6 +10,7 @@ import dev.grapevine.runtime.Counter;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.runtime.RuntimeEvent;
+import dev.grapevine.runtime.TracedFuture;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Simulation;
@@ -45,6 +46,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     private final Queue<Event> external = new ConcurrentLinkedQueue<>();
     private final Collection<CompletableFuture<Object>> pending = new LinkedHashSet<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private TracedFuture.Contexts contexts = TracedFuture.Contexts.NONE;
     private boolean crashed;
     private boolean stopped; // set before pending futures fail, since their dependent stages may send commands
 
@@ -127,7 +129,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     public CompletableFuture<Object> commandLazily(Supplier<Command> command) {
 
         time.check();
-        CompletableFuture<Object> future = new VirtualFuture<>(time, this);
+        CompletableFuture<Object> future = promise();
         if (stopped) {
             future.completeExceptionally(closedError());
             return future;
@@ -150,7 +152,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
 
     @Override
     public <T> CompletableFuture<T> acknowledge(T result) {
-        CompletableFuture<Object> future = new VirtualFuture<>(time, this);
+        CompletableFuture<Object> future = promise();
         pending.add(future);
         time.after(Duration.ZERO, this, "a dependent stage of a future", () -> {
             pending.remove(future);
@@ -224,7 +226,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     @Override
     public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
         time.check();
-        CompletableFuture<T> wrapped = new VirtualFuture<>(time, this);
+        CompletableFuture<T> wrapped = promise();
         CompletableFuture<?> passed = external.handle((result, error) -> {
             Runnable completion = () -> {
                 if (error == null) wrapped.complete(result);
@@ -251,13 +253,18 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     }
 
     @Override
+    public void propagate(TracedFuture.Contexts source) {
+        contexts = source;
+    }
+
+    @Override
     public <T> CompletableFuture<T> promise() {
-        return new VirtualFuture<>(time, this);
+        return new VirtualFuture<>(time, this, contexts, false);
     }
 
     @Override
     public <T> CompletableFuture<T> resourcePromise() {
-        return new VirtualFuture<>(time, this, true);
+        return new VirtualFuture<>(time, this, contexts, true);
     }
 
     @Override

@@ -16,13 +16,9 @@ final class VirtualFuture<T> extends AbandonableFuture<T> {
     private final VirtualTime time;
     private final VirtualTime.Process process;
 
-    VirtualFuture(VirtualTime time, VirtualTime.Process process) {
-        this(time, process, false);
-    }
-
     /** @param isResource whether a wait that ends early cancels it */
-    VirtualFuture(VirtualTime time, VirtualTime.Process process, boolean isResource) {
-        super(isResource);
+    VirtualFuture(VirtualTime time, VirtualTime.Process process, Contexts contexts, boolean isResource) {
+        super(contexts, isResource);
         this.process = process;
         this.time = time;
     }

@@ -46,6 +46,12 @@ public final class ObservationTracing implements Tracing {
                 : new Observed(observation.parentObservation(null).start(), observation, headers);
     }
 
+    @Override
+    public @Nullable Snapshot capture() {
+        Observation current = registry.getCurrentObservation();
+        return current == null ? null : () -> current.openScope()::close;
+    }
+
     private static String nameOf(Operation.Kind kind) {
         return "grapevine.span." + kind.name().toLowerCase(Locale.ROOT).replace('_', '.');
     }

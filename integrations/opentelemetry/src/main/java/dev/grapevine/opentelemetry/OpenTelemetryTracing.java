@@ -47,6 +47,13 @@ public final class OpenTelemetryTracing implements Tracing {
         return new Started(own, isOutgoing ? parent : own, propagator);
     }
 
+    @Override
+    @SuppressWarnings("MustBeClosedChecker") // the node closes it
+    public @Nullable Snapshot capture() {
+        Context current = Context.current();
+        return current.equals(Context.root()) ? null : () -> current.makeCurrent()::close;
+    }
+
     private static SpanKind kindOf(Operation operation) {
         return switch (operation.kind()) {
             case RPC_CLIENT -> SpanKind.CLIENT;

@@ -2,8 +2,10 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.ObservationTracing;
+import dev.grapevine.tracing.Operation;
 import dev.grapevine.tracing.Tracing;
 import io.micrometer.observation.ObservationRegistry;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -35,7 +37,20 @@ class TracingAutoConfiguration {
 
         @Override
         public void customize(Grapevine.Builder builder) {
-            if (isEnabled()) builder.tracing(operation -> tracing.start(operation));
+            if (isEnabled()) builder.tracing(new Current());
+        }
+
+        /** Not the bean itself, which would be a candidate wherever the application injects a {@link Tracing}. */
+        private final class Current implements Tracing {
+            @Override
+            public Span start(Operation operation) {
+                return tracing.start(operation);
+            }
+
+            @Override
+            public @Nullable Snapshot capture() {
+                return tracing.capture();
+            }
         }
 
         // Actuator alone has a registry too. Observing each message there would cost time and give no trace.

@@ -15,6 +15,9 @@ import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration;
@@ -64,6 +67,26 @@ class TracingIT {
                             .map(SpanData::getTraceId)
                             .distinct())
                     .hasSize(1);
+        });
+    }
+
+    @Test
+    void aTraceContinuesInAStageOnAnotherThread() {
+        traced.run(context -> {
+            Grapevine node = context.getBean(Grapevine.class);
+            ObservationRegistry registry = context.getBean(ObservationRegistry.class);
+            Observation checkout = Observation.createNotStarted("checkout", registry);
+            checkout.observe(() -> {
+                for (CompletableFuture<?> future : List.of(
+                        node.state().lwwMap("m", Codec.STRING).put("k", "v"),
+                        node.topic("t", Codec.STRING).publish(""),
+                        node.setTags(Map.of("zone", "a")),
+                        node.initialSync()))
+                    assertThat(future.thenApplyAsync(result -> result)
+                                    .thenApplyAsync(result -> registry.getCurrentObservation())
+                                    .join())
+                            .isSameAs(checkout);
+            });
         });
     }
 
