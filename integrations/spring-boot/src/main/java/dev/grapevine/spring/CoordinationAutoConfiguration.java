@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.coordination.Coordination;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -39,6 +40,17 @@ class CoordinationAutoConfiguration {
     @ConditionalOnClass(name = "net.javacrumbs.shedlock.core.LockProvider")
     static SchedulerThreads grapevineSchedulerThreads() {
         return new SchedulerThreads();
+    }
+
+    @Bean
+    static GroupReadiness grapevineGroupReadiness(ObjectProvider<ServiceRegistrar> registrar) {
+        return new GroupReadiness(registrar);
+    }
+
+    @Bean
+    @ConditionalOnClass(name = "org.springframework.transaction.ConfigurableTransactionManager")
+    static CommitCheck grapevineCommitCheck() {
+        return new CommitCheck();
     }
 
     @Bean

@@ -14,12 +14,12 @@ import java.lang.annotation.Target;
  * Runs a method on a schedule, each time on one of the application's instances. {@link Jobs} has the guarantees.
  *
  * <pre>
- * &#64;GrapevineJob(name = "invoices", cron = "0 0 2 * * *", zone = "Europe/Berlin", retries = 3)
+ * &#64;GrapevineJob(name = "invoices", cron = "0 0 2 * * *", zone = "Europe/Berlin", timeout = "30m", retries = 3)
  * void sendInvoices(JobRun run) { ... }
  * </pre>
  *
  * <p>The method belongs to a singleton, returns {@code void}, and takes a {@link JobRun} or nothing. It is called through the
- * bean's proxy, so {@code @Transactional} applies. All texts may contain {@code ${placeholders}}. Times are written as
+ * bean's proxy, so {@code @Transactional} applies, and a cancelled run is rolled back. All texts may contain {@code ${placeholders}}. Times are written as
  * {@code 30s} or {@code PT30S}; a bare number means milliseconds. A mistake stops the application's start.
  */
 @Documented
@@ -44,9 +44,12 @@ public @interface GrapevineJob {
     /** An occurrence that is less late simply runs; at least a second. */
     String misfireThreshold() default "1m";
 
-    /** How often an occurrence is tried again after the method has thrown or its instance has died. With 0 it starts at most once. */
+    /** How often an occurrence is tried again after the method has thrown or timed out, or its instance has died. With 0 it starts at most once. */
     int retries() default 0;
 
     /** The time before the first retry. It doubles with each of the next six. */
     String retryDelay() default "1s";
+
+    /** The time after which a run is {@linkplain JobRun#isCancelled cancelled}, like ShedLock's {@code lockAtMostFor}; by default none. */
+    String timeout() default "";
 }

@@ -1,19 +1,26 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.Subscription;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.DistributedLock;
 import dev.grapevine.coordination.Lease;
+import dev.grapevine.coordination.LeaseLostException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
 
 /**
  * Keeps ShedLock's locks in a group, as the {@linkplain Coordination#lock locks} of the same names. It needs no application context.
@@ -21,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>{@code lockAtLeastFor} is a {@linkplain Lease#reserve reservation}, made before the task starts. Nothing shortens it.
  *   <li>{@code lockAtMostFor} {@linkplain Lease#expireAfter ends the hold} of a task that hangs. An instance that crashes, is cut
- *       off or pauses loses its locks sooner, with its lease. A loss is logged, and does not stop the task.
+ *       off or pauses loses its locks sooner, with its lease. A loss is logged, and does not stop the task, but the
+ *       starter rolls back its transaction.
  *   <li>An extension, by {@code LockExtender} or {@code KeepAliveLockProvider}, succeeds as long as the lock is held.
  * </ul>
  *
@@ -31,6 +39,11 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineLockProvider.class);
     private static final long MIN_WAIT_MILLIS = 1_000;
     private static final long MAX_WAIT_MILLIS = 30_000;
+    private static final StackWalker STACK = StackWalker.getInstance(
+            Set.of(StackWalker.Option.RETAIN_CLASS_REFERENCE, StackWalker.Option.SHOW_HIDDEN_FRAMES));
+    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
+            "org.springframework.transaction.ConfigurableTransactionManager",
+            GrapevineLockProvider.class.getClassLoader());
 
     private final Coordination group;
 
@@ -52,7 +65,20 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
         long waitMillis =
                 atLeastMillis > 0 ? Math.clamp(atLeastMillis, MIN_WAIT_MILLIS, MAX_WAIT_MILLIS) : MAX_WAIT_MILLIS;
         DistributedLock lock = group.lock(configuration.getName()).withResponseTimeout(Duration.ofMillis(waitMillis));
-        return await(lock.tryAcquire()).flatMap(lease -> new Hold(lease).begin(configuration));
+        return await(lock.tryAcquire()).flatMap(lease -> new Hold(lease, bindIfScoped(lease)).begin(configuration));
+    }
+
+    /**
+     * Only ShedLock's executor is sure to unlock. Other callers may leave a lock to expire, which would fail every later transaction
+     * of their thread.
+     */
+    private static Subscription bindIfScoped(Lease lease) {
+        List<Class<?>> callers = STACK.walk(frames ->
+                frames.<Class<?>>map(StackWalker.StackFrame::getDeclaringClass).toList());
+        for (int i = 1; i < callers.size(); i++)
+            if (LockingTaskExecutor.class.isAssignableFrom(callers.get(i))
+                    && LockProvider.class.isAssignableFrom(callers.get(i - 1))) return lease.bindToCurrentThread();
+        return () -> {};
     }
 
     private static <T> T await(CompletableFuture<T> future) {
@@ -63,13 +89,16 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
         }
     }
 
-    private record Hold(Lease lease) implements SimpleLock {
+    private record Hold(Lease lease, Subscription binding) implements SimpleLock {
         Optional<SimpleLock> begin(LockConfiguration configuration) {
             try {
                 reserve(configuration.getLockAtLeastFor());
-                return expireAfter(configuration.getLockAtMostFor());
+                Optional<SimpleLock> held = expireAfter(configuration.getLockAtMostFor());
+                if (held.isEmpty()) binding.close();
+                return held;
             } catch (RuntimeException e) {
-                unlock();
+                binding.close();
+                await(lease.release());
                 throw e;
             }
         }
@@ -96,7 +125,19 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
 
         @Override
         public void unlock() {
+            boolean wasHeld = lease.isHeld();
+            binding.close();
             await(lease.release());
+            if (!wasHeld && HAS_TRANSACTIONS) failTransaction();
+        }
+
+        /** Does not throw, which would replace the task's own exception. */
+        private void failTransaction() {
+            try {
+                lease.close();
+            } catch (LeaseLostException e) {
+                CommitCheck.failCurrentTransaction(e);
+            }
         }
     }
 }

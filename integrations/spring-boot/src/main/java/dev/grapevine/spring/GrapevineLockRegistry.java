@@ -17,6 +17,7 @@ import org.springframework.integration.support.locks.LockRegistry;
  *   <li>While the group is not available, {@code lock} waits, and {@code tryLock} returns false at most a second after its time.
  *   <li>If the node has lost a lock, entering it again throws {@code CannotAcquireLockException}, as any attempt on a closed node
  *       does. The last {@code unlock} then throws {@link java.util.ConcurrentModificationException}, and the thread can lock anew.
+ *       With the starter, a transaction under a lost lock is rolled back.
  * </ul>
  */
 public final class GrapevineLockRegistry {

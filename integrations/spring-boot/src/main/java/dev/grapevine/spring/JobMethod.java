@@ -25,12 +25,13 @@ record JobMethod(String name, Schedule schedule, JobOptions options, BeanMethod 
         checkSignature(method);
         String name = resolve.apply(job.name());
         if (name.isEmpty()) throw new IllegalArgumentException("name must not be empty");
-        JobOptions options = JobOptions.DEFAULT.withMisfire(job.misfire(),
-                duration("misfireThreshold", resolve.apply(job.misfireThreshold())))
-.withRetries(job.retries(),
-                duration("retryDelay", resolve.apply(job.retryDelay())));
+        JobOptions options = JobOptions.DEFAULT
+                .withMisfire(job.misfire(), duration("misfireThreshold", resolve.apply(job.misfireThreshold())))
+                .withRetries(job.retries(), duration("retryDelay", resolve.apply(job.retryDelay())));
+        String timeout = resolve.apply(job.timeout());
+        JobOptions timed = timeout.isEmpty() ? options : options.withTimeout(duration("timeout", timeout));
         return parseSchedule(resolve.apply(job.cron()), resolve.apply(job.zone()), resolve.apply(job.fixedRate()))
-                .map(schedule -> new JobMethod(name, schedule, options, method));
+                .map(schedule -> new JobMethod(name, schedule, timed, method));
     }
 
     private static void checkSignature(BeanMethod method) {

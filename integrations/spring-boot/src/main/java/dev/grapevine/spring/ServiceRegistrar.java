@@ -16,6 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,7 @@ final class ServiceRegistrar
     private final ScheduledExecutorService checker = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("grapevine-health-check").factory());
     private final List<Runnable> registrationListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<Boolean>> readinessListeners = new CopyOnWriteArrayList<>();
 
     // Guarded by this.
     private boolean isWanted;
@@ -106,6 +108,20 @@ final class ServiceRegistrar
         registrationListeners.add(listener);
     }
 
+    /** Tells a listener whether the application can work, now and after each check, whether it is registered or not. */
+    synchronized void onReadiness(Consumer<Boolean> listener) {
+        readinessListeners.add(listener);
+        listener.accept(canWork());
+    }
+
+    private boolean canWork() {
+        return isAvailable()
+                && healthStatus != null
+                && StatusCheck.ofHealth(healthStatus).health() == Service.Health.PASSING
+                && status.equals(StatusCheck.UP)
+                && !isServerSilent;
+    }
+
     /** Sets whether the application is registered while it is ready. */
     synchronized void setWanted(boolean wanted) {
         isWanted = wanted;
@@ -137,7 +153,7 @@ final class ServiceRegistrar
     }
 
     private void checkHealth() {
-        if (!isAvailable() || local.service().isEmpty()) return;
+        if (!isAvailable()) return;
         String now = health.get();
         boolean answers = server.getAsBoolean();
         synchronized (this) {
@@ -148,8 +164,10 @@ final class ServiceRegistrar
     }
 
     private void publish() {
+        if (node.isClosed()) return;
+        readinessListeners.forEach(listener -> listener.accept(canWork()));
         Service next = local.service().orElse(null);
-        if (next == null || node.isClosed()) return;
+        if (next == null) return;
         next = isWanted && isAvailable() && healthStatus != null
                 ? next.with(StatusCheck.ofHealth(healthStatus)).with(StatusCheck.ofOperator(status))
                 : null;

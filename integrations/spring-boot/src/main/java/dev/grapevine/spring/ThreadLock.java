@@ -1,8 +1,10 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Subscription;
 import dev.grapevine.coordination.DistributedLock;
 import dev.grapevine.coordination.Lease;
+import dev.grapevine.coordination.LeaseLostException;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Map;
@@ -21,9 +23,12 @@ final class ThreadLock implements Lock {
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
 
+    /** A thread that enters its lock again is not stuck. That is the heartbeat of a leader, which never unlocks. */
+    private static final Duration HEARTBEAT_TIMEOUT = Duration.ofMinutes(1);
+
     record Owner(String lock, Thread thread) {}
 
-    record Hold(Lease lease, long count) {}
+    record Hold(Lease lease, Subscription binding, long count) {}
 
     private final DistributedLock lock;
     private final Map<Owner, Hold> holds;
@@ -65,7 +70,8 @@ final class ThreadLock implements Lock {
         Hold hold = holds.get(owner());
         if (hold == null) return false;
         if (!hold.lease.isHeld()) throw new CannotAcquireLockException(hold.lease + " was lost: unlock it first");
-        holds.put(owner(), new Hold(hold.lease, hold.count + 1));
+        holds.put(owner(), new Hold(hold.lease, hold.binding, hold.count + 1));
+        hold.lease.warnAfter(HEARTBEAT_TIMEOUT);
         return true;
     }
 
@@ -84,13 +90,13 @@ final class ThreadLock implements Lock {
         } catch (ExecutionException e) {
             return onFailure(e.getCause());
         } catch (InterruptedException e) {
-            attempt.thenAccept(granted -> granted.ifPresent(Lease::close));
+            attempt.thenAccept(granted -> granted.ifPresent(Lease::release));
             throw e;
         }
     }
 
     private boolean onResponse(Optional<Lease> granted) {
-        granted.ifPresent(lease -> holds.put(owner(), new Hold(lease, 1)));
+        granted.ifPresent(lease -> holds.put(owner(), new Hold(lease, lease.bindToCurrentThread(), 1)));
         return granted.isPresent();
     }
 
@@ -104,12 +110,15 @@ final class ThreadLock implements Lock {
         Hold hold = holds.remove(owner());
         if (hold == null) throw new IllegalMonitorStateException("this thread does not hold " + lock);
         if (hold.count > 1) {
-            holds.put(owner(), new Hold(hold.lease, hold.count - 1));
+            holds.put(owner(), new Hold(hold.lease, hold.binding, hold.count - 1));
             return;
         }
-        try (Lease lease = hold.lease) {
-            if (!lease.isHeld())
-                throw new ConcurrentModificationException(lease + " was lost, so others may have held it meanwhile");
+        hold.binding.close();
+        try {
+            hold.lease.close();
+        } catch (LeaseLostException e) {
+            CommitCheck.failCurrentTransaction(e);
+            throw new ConcurrentModificationException(e.getMessage(), e);
         }
     }
 

@@ -166,7 +166,10 @@ class CoordinationAutoConfigurationTest {
             assertThat(job(context).runs()).hasSize(1);
             context.start();
             cluster.runFor(ofSeconds(1));
-            JobStatus.Run next = job(context).runs().get(job(context).runs().size() - 2);
+            List<JobStatus.Run> started = job(context).runs().stream()
+                    .filter(run -> run.outcome() != JobStatus.Outcome.SKIPPED)
+                    .toList();
+            JobStatus.Run next = started.get(started.size() - 2);
             assertThat(Duration.between(next.scheduledTime(), next.started())).isBetween(ofSeconds(4), ofSeconds(5));
         });
     }

@@ -12,6 +12,8 @@ import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.integration.support.locks.LockRegistry;
 
@@ -43,6 +45,24 @@ class GrapevineLockRegistryTest {
                 assertThat(lock.tryLock(nanos, TimeUnit.NANOSECONDS)).isTrue();
                 lock.unlock();
             }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aLeaderIsReportedAsStuckOnlyOnceItsHeartbeatEnds(SimulatedCluster cluster) {
+        start(cluster);
+        Lock leader = registry(cluster, 0).obtain("leader");
+        BooleanSupplier isStuck = () -> IntStream.range(0, 3)
+                .anyMatch(index -> cluster.node(index).health().toString().contains("LOCK_STUCK"));
+        leader.lock();
+        group(cluster.node(1)).lock("leader").acquire(ofSeconds(999));
+        for (int beat = 0; beat < 4; beat++) {
+            cluster.runFor(ofSeconds(25));
+            assertThat(isStuck.getAsBoolean()).isFalse();
+            assertThat(leader.tryLock()).isTrue();
+            leader.unlock();
+        }
+        cluster.eventually("a report", ofSeconds(70), isStuck);
+        leader.unlock();
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

@@ -11,11 +11,13 @@ import java.time.Instant;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
+@Tag("long")
 class SchedulerThreadsIT {
     private static Coordination group(Grapevine node) {
         return Coordination.open(node, "shop", RingOptions.exclusive(3).withLeaseTime(Duration.ofSeconds(1)));

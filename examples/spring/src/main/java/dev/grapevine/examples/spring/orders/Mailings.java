@@ -14,10 +14,11 @@ class Mailings {
         this.backOffice = backOffice;
     }
 
-    /** No period may be left out, so a run that fails or dies is repeated. Its scheduled time identifies a duplicate. */
+    /** No period may be left out, so a run that fails, hangs or dies is repeated. Its scheduled time identifies a duplicate. */
     @GrapevineJob(
             name = "invoices",
             fixedRate = "${shop.invoice-interval}",
+            timeout = "5m",
             retries = 5,
             misfire = JobOptions.Misfire.RUN_ALL)
     void sendInvoices(JobRun run) throws InterruptedException {
@@ -25,7 +26,7 @@ class Mailings {
     }
 
     /** Better none than two, so it has no retries. */
-    @GrapevineJob(name = "newsletter", cron = "${shop.newsletter-cron}", zone = "Europe/Berlin")
+    @GrapevineJob(name = "newsletter", cron = "${shop.newsletter-cron}", zone = "Europe/Berlin", timeout = "1h")
     void sendNewsletter(JobRun run) throws InterruptedException {
         backOffice.perform("newsletter for " + run.scheduledTime(), run.fencingToken());
     }

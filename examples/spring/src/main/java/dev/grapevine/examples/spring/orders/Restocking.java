@@ -2,7 +2,6 @@ package dev.grapevine.examples.spring.orders;
 
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.coordination.Coordination;
-import dev.grapevine.coordination.Lease;
 import java.time.Duration;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -24,11 +23,12 @@ class Restocking {
     }
 
     @PostMapping("/restock/{product}")
-    void restock(@PathVariable String product) throws InterruptedException {
-        try (Lease lease =
-                group.lock("restock/" + product).acquire(Duration.ofSeconds(10)).join()) {
-            backOffice.perform("restocking for " + product, lease.fencingToken());
-        }
+    void restock(@PathVariable String product) {
+        group.lock("restock/" + product)
+                .withLock(
+                        Duration.ofSeconds(10),
+                        lease -> backOffice.perform("restocking for " + product, lease.fencingToken()))
+                .join();
     }
 
     /** The message names the holder, or what the group is missing. */
