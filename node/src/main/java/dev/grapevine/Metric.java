@@ -136,9 +136,9 @@ public enum Metric {
             "Runs of scheduled jobs on this node, and those of others that it found `lost`",
             "name",
             "outcome"),
-    JOB_MISFIRES(Type.COUNTER, "Times that a job's misfire policy has dropped occurrences", "name"),
+    JOB_MISFIRES(Type.COUNTER, "Times that a job has skipped occurrences, by its misfire policy or in a pause", "name"),
     RATE_LIMIT_DECISIONS(
-            Type.COUNTER, "Decisions: `allowed`, `denied`, `failed_open` or `failed_closed`", "limiter", "outcome");
+            Type.COUNTER, "Decisions: `allowed`, `denied`, `fallback_allowed` or `fallback_denied`", "limiter", "outcome");
 
     /** What a value means. */
     public enum Type {

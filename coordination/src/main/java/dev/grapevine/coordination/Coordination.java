@@ -46,6 +46,7 @@ public final class Coordination {
         jobs = new Jobs(runner);
         runner.start();
         node.onHealthCheck(statistics);
+        node.onHealthCheck(new DefinitionCheck(runner, jobs, statistics));
         node.onHealthCheck(new GroupHealth(runner, jobs, this::updateReadiness));
     }
 
@@ -53,15 +54,13 @@ public final class Coordination {
      * Joins a group, without waiting for it. Returns the same object for the same node and name.
      *
      * @param name 1 to 63 bytes of UTF-8
-     * @param options of the group's ring, which is called {@code grapevine/group/NAME}. Its lease time decides how long a crash holds things up
-     * @throws IllegalArgumentException if the name is invalid, or the ring is not exclusive
+     * @param options of the group's ring, which is called {@code grapevine/group/NAME}. Its lease time decides how long a crash holds things up. A group
+     *     with {@link RingOptions#DEFAULT} needs no quorum and no arbiter, and has only rate limiters that fail open
+     * @throws IllegalArgumentException if the name is invalid
      * @throws RejectedException if the group is open with other options, or the node cannot open the ring
      */
     public static Coordination open(Grapevine node, String name, RingOptions options) {
         Wire.checkName("group name", name, MAX_NAME_BYTES);
-        if (!options.isExclusive())
-            throw new IllegalArgumentException(
-                    "group " + name + " needs an exclusive ring: start from RingOptions.exclusive");
         Ring ring = node.ring(GroupView.RING_PREFIX + name, options);
         return ((GroupExtension) ExtensionHost.of(node)
                         .attach(ring.name(), () -> new Coordination(node, name, ring).asExtension()))
@@ -79,13 +78,13 @@ public final class Coordination {
 
     /**
      * Waits until this member has a lease. In a running group that takes milliseconds, or with an arbiter about a second. A cold start takes longer. Locks and jobs wait
-     * by themselves, but rate limiters fail open or closed until then.
+     * by themselves, but rate limiters fall back until then.
      *
      * @param timeout positive
      * @return fails with a {@link ClusterTimeoutException} that says what is missing
      */
     public CompletableFuture<Void> available(Duration timeout) {
-        return runner.until(GroupMachine::hasLease, timeout).thenAccept(hasLease -> {
+        return runner.until(machine -> machine.hasLease() || !runner.ring.isExclusive(), timeout).thenAccept(hasLease -> {
             if (!hasLease)
                 throw new ClusterTimeoutException(
                         "group " + name() + " is not available: "
@@ -122,22 +121,26 @@ public final class Coordination {
      * @param name 1 to 1024 bytes of UTF-8
      */
     public DistributedLock lock(String name) {
+        runner.requireExclusive("locks");
         return new DistributedLock(
                 runner, elections, GroupArguments.name("lock name", name), GroupRunner.DEFAULT_TIMEOUT);
     }
 
     /**
      * Returns a rate limiter. Those with the same name share their buckets, and each request is judged by the limit of its own. So a
-     * changed limit holds at once, and what was taken from a bucket stays taken.
+     * changed limit holds at once, and what was taken from a bucket stays taken, for one period at most. Health reports members that
+     * give one name different limits.
      *
      * @param name 1 to 1024 bytes of UTF-8; it becomes a tag of metrics, so put what varies into the key
      */
     public RateLimiter rateLimiter(String name, RateLimit limit) {
-        return new RateLimiter(
-                runner,
-                statistics,
-                GroupArguments.name("limiter name", name),
-                Objects.requireNonNull(limit, "limit must not be null"));
+        GroupArguments.name("limiter name", name);
+        if (!Objects.requireNonNull(limit, "limit must not be null").failsOpen())
+            runner.requireExclusive("a rate limiter that fails closed");
+        boolean isFirst = !statistics.hasLimiters();
+        statistics.declare(name, limit);
+        if (isFirst) runner.updateLiveOwners();
+        return new RateLimiter(runner, statistics, name, limit);
     }
 
     /** Jobs end first, because they may use locks. */

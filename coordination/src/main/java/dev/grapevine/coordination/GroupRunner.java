@@ -2,13 +2,16 @@ package dev.grapevine.coordination;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RejectedException;
 import dev.grapevine.Ring;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.coordination.engine.ArbiterJobStore;
 import dev.grapevine.coordination.engine.Frame;
 import dev.grapevine.coordination.engine.GroupMachine;
 import dev.grapevine.coordination.engine.Register;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.ring.GroupView;
+import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.runtime.ArbiterRecords;
 import dev.grapevine.runtime.Driver;
@@ -51,6 +54,8 @@ final class GroupRunner implements GroupMachine.Output {
     private long timerNanos = Long.MAX_VALUE;
     private volatile Supplier<GroupView> view = () -> GroupView.NONE;
 
+    private volatile OwnerTable liveOwners = OwnerTable.EMPTY;
+
     GroupRunner(Grapevine node, String group, Ring ring) {
         this.node = node;
         this.group = group;
@@ -74,7 +79,7 @@ final class GroupRunner implements GroupMachine.Output {
             Frame response = machine.onRequest(request.sender(), request.value());
             effects.addFirst(() -> request.respond(response));
         }));
-        view = ExtensionHost.of(node).watch(ring.name(), () -> driver.executor().execute(this::tick));
+        if (ring.isExclusive()) view = ExtensionHost.of(node).watch(ring.name(), () -> driver.executor().execute(this::tick));
         driver.closed().thenRunAsync(this::tick, driver.executor());
         tick();
     }
@@ -82,6 +87,22 @@ final class GroupRunner implements GroupMachine.Output {
     /** Returns whether this node's lease has lasted since that session began. Does not wait for the machine. */
     boolean hasSession(long session) {
         return view.get().session() == session;
+    }
+
+    /** Tells a machine without a lease whom its rate limiters can ask. It may wait for the event loop. */
+    void updateLiveOwners() {
+        if (!hasSession(0)) return;
+        OwnerTable owners = ExtensionHost.of(node).liveOwners(ring.name(), liveOwners);
+        liveOwners = owners;
+        run(machine -> machine.onLiveOwners(owners));
+    }
+
+    /** @throws RejectedException if the group was opened only for rate limits */
+    void requireExclusive(String what) {
+        if (!ring.isExclusive())
+            throw new RejectedException(
+                    RejectionReason.UNSUPPORTED,
+                    "group " + group + " cannot have " + what + ": open it with RingOptions.exclusive");
     }
 
     private void tick() {

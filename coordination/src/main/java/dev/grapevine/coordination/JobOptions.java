@@ -38,6 +38,11 @@ public record JobOptions(Misfire misfire, Duration misfireThreshold, int retries
             throw new IllegalArgumentException("retries must be from 0 to 1000000: " + retries);
     }
 
+    /** Creates options without a timeout. */
+    public JobOptions(Misfire misfire, Duration misfireThreshold, int retries, Duration retryDelay) {
+        this(misfire, misfireThreshold, retries, retryDelay, Optional.empty());
+    }
+
     /** Returns these options with another misfire policy. */
     public JobOptions withMisfire(Misfire policy, Duration threshold) {
         return new JobOptions(policy, threshold, retries, retryDelay, timeout);

@@ -61,6 +61,7 @@ public final class Jobs {
         Objects.requireNonNull(schedule, "schedule must not be null");
         Objects.requireNonNull(options, "options must not be null");
         Objects.requireNonNull(task, "task must not be null");
+        runner.requireExclusive("jobs");
         String prefix = "cannot schedule job " + name + ": ";
         if (isLeaving || runner.node.isClosed())
             throw new RejectedException(RejectionReason.CLOSED, prefix + "the node is closed or leaving");
@@ -121,6 +122,7 @@ public final class Jobs {
     }
 
     private CompletableFuture<Void> control(String job, JobControl.Action action, byte[] headers) {
+        runner.requireExclusive("jobs");
         Call<Void> call = new Call<>(
                 runner, action.name().toLowerCase(Locale.ROOT) + " job", GroupArguments.name("job name", job));
         return call.start(machine -> machine.jobs()

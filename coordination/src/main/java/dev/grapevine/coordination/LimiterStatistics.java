@@ -6,12 +6,13 @@ import dev.grapevine.management.CoordinationReport.LimiterInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the decisions of a group's rate limiters, and reports those that keep failing open or closed. Thread-safe. */
+/** Counts the decisions of a group's rate limiters, and reports those that keep falling back. Thread-safe. */
 final class LimiterStatistics implements NodeHealth.Check {
     private static final int MAX_GAP_SECONDS = 10; // between the fallbacks of one outage
     private static final int IDLE_SECONDS = 600;
@@ -34,12 +35,36 @@ final class LimiterStatistics implements NodeHealth.Check {
     private final Map<String, Counts> byName = new ConcurrentSkipListMap<>();
     private final AtomicLong seconds = new AtomicLong();
 
-    void add(String limiter, RateLimit limit, ChargeResult result) {
-        long now = seconds.get();
+    private volatile boolean hasLimiters;
+
+    void declare(String limiter, RateLimit limit) {
+        hasLimiters = true;
+        use(limiter, limit);
+    }
+
+    /** Returns whether this member has ever had a limiter. */
+    boolean hasLimiters() {
+        return hasLimiters;
+    }
+
+    /** Returns the limits that have been declared or used in the last ten minutes, by name. */
+    Map<String, String> definitions() {
+        Map<String, String> definitions = new TreeMap<>();
+        byName.forEach((name, counts) -> definitions.put(name, counts.limit.toString()));
+        return definitions;
+    }
+
+    private Counts use(String limiter, RateLimit limit) {
         Counts counts = byName.computeIfAbsent(limiter, name -> new Counts(limit));
         counts.limit = limit;
-        counts.lastSecond = now;
-        if (result.remaining() >= 0) {
+        counts.lastSecond = seconds.get();
+        return counts;
+    }
+
+    void add(String limiter, RateLimit limit, ChargeResult result, boolean isFallback) {
+        long now = seconds.get();
+        Counts counts = use(limiter, limit);
+        if (!isFallback) {
             (result.waitNanos() == 0 ? counts.allowed : counts.denied).increment();
             return;
         }
@@ -67,11 +92,14 @@ final class LimiterStatistics implements NodeHealth.Check {
             if (outage == null || outage.lastSecond - outage.firstSecond < GroupHealth.STALL.toSeconds()) return;
             String cause = outage.lacksMemory
                     ? "a member has no memory for more keys: add heap or replicas, or shorten the period"
-                    : "the owners of keys do not respond in time";
+                    : "the owners of keys do not respond in time, or this member has no lease";
+            String effect = !counts.limit.failsOpen()
+                    ? "keeps failing closed"
+                    : outage.lacksMemory ? "keeps failing open" : "may pass twice its limit";
             reasons.add(new NodeHealth.Reason(
                     NodeHealth.Kind.RATE_LIMIT_FAILING,
                     List.of(limiter),
-                    "rate limiter " + limiter + " keeps failing " + (counts.limit.failsOpen() ? "open" : "closed")
+                    "rate limiter " + limiter + " " + effect
                             + ", because " + cause));
         });
         return reasons;

@@ -10,8 +10,8 @@ import java.time.Duration;
  * @param permits how many return to the bucket in each period, evenly spread; at least 1, and at most a million a second. The
  *     time for one is rounded up to whole nanoseconds
  * @param burst how many the bucket holds, at least 1. An empty bucket must fill within ten years
- * @param failsOpen whether a request is allowed if there is no decision
- * @param timeout how long a request waits for a decision, positive
+ * @param failsOpen whether others decide if the bucket's owner does not; see {@link RateLimiter}. A request for which no member has memory is then allowed
+ * @param timeout how long a request waits for a decision, positive. It should be over two round trips, since the owner gets half of it
  */
 public record RateLimit(long permits, Duration period, long burst, boolean failsOpen, Duration timeout) {
     private static final long MIN_NANOS_PER_PERMIT = 1_000; // so that rounding costs at most 0.1 %
@@ -30,7 +30,7 @@ public record RateLimit(long permits, Duration period, long burst, boolean fails
                     "a burst of " + burst + " must refill within ten years, at " + permits + " per " + period);
     }
 
-    /** Returns a limit whose burst is {@code permits}, and which fails open after a second. */
+    /** Returns a limit whose burst is {@code permits}, which fails open, and has a timeout of a second. */
     public static RateLimit of(long permits, Duration period) {
         return new RateLimit(permits, period, permits, true, Duration.ofSeconds(1));
     }
@@ -40,7 +40,7 @@ public record RateLimit(long permits, Duration period, long burst, boolean fails
         return new RateLimit(permits, period, size, failsOpen, timeout);
     }
 
-    /** Returns this limit, but denying the requests that get no decision. */
+    /** Returns this limit, but denying the requests that the bucket's owner does not decide. It needs a quorum. */
     public RateLimit failClosed() {
         return new RateLimit(permits, period, burst, false, timeout);
     }

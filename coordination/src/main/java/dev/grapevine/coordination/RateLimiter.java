@@ -20,16 +20,17 @@ import java.util.concurrent.CompletableFuture;
  * }</pre>
  *
  * <p>One member decides for each key, so the limit is exact. Buckets follow their keys when members join and leave; only a request
- * that is under way then may be charged twice. If a member crashes or is cut off, its keys fail open or closed until its lease has
- * ended, and then start with a full bucket: <b>at most one more burst</b>. A full bucket takes no memory. Immutable and thread-safe.
+ * that is under way then may be charged twice. If that member does not answer, or the group has no quorum, the next member that responds
+ * decides, or at last this one with its share of the limit. So through any single fault <b>at most twice the limit</b> passes, and other
+ * clients are not refused. A limiter that {@linkplain RateLimit#failClosed fails closed} refuses instead. A full bucket takes no memory. Immutable and thread-safe.
  */
 public final class RateLimiter {
     /**
      * The response to one request.
      *
-     * @param remaining the whole permits left in the bucket; 0 for a fallback
-     * @param retryAfter until the bucket has enough for a denied request, or the timeout for a fallback; zero if it is allowed
-     * @param isFallback whether the bucket could not be asked, so that the limiter has failed open or closed
+     * @param remaining the whole permits left in the bucket; 0 if none has decided
+     * @param retryAfter until the bucket has enough for a denied request, or the timeout if none has decided; zero if it is allowed
+     * @param isFallback whether the decision is not that of the bucket's owner, so it may not be exact
      */
     public record Decision(boolean isAllowed, long remaining, Duration retryAfter, boolean isFallback) {}
 
@@ -38,6 +39,7 @@ public final class RateLimiter {
     private final String name;
     private final RateLimit limit;
     private final long nanosPerPermit;
+    private final long periodNanos;
     private final long timeoutNanos;
     private final byte[] prefix;
 
@@ -47,6 +49,7 @@ public final class RateLimiter {
         this.name = name;
         this.limit = limit;
         nanosPerPermit = RateLimit.nanosPerPermit(limit.permits(), limit.period());
+        periodNanos = Math.min(GroupArguments.positive("period", limit.period()), Charge.MAX_REFILL_NANOS);
         timeoutNanos = GroupArguments.positive("timeout", limit.timeout());
         prefix = (name.length() + ":" + name).getBytes(StandardCharsets.UTF_8);
     }
@@ -68,10 +71,10 @@ public final class RateLimiter {
         if (permits < 1 || permits > limit.burst())
             throw new IllegalArgumentException(
                     "permits must be from 1 to the burst of " + limit.burst() + ": " + permits);
-        Charge charge = new Charge(hash(key), nanosPerPermit, limit.burst(), permits);
+        Charge charge = new Charge(hash(key), nanosPerPermit, limit.burst(), permits, periodNanos);
         Call<Decision> call = new Call<>(runner, "ask rate limiter", name);
         return call.start(machine -> machine.limits()
-                .take(charge, timeoutNanos, result -> call.end(future -> future.complete(decide(result)))));
+                .take(charge, limit.failsOpen(), timeoutNanos, (result, isFallback) -> call.end(future -> future.complete(decide(result, isFallback)))));
     }
 
     /** Keys often come from clients, who must not find one that shares the bucket of another. */
@@ -83,16 +86,15 @@ public final class RateLimiter {
                 .getLong();
     }
 
-    private Decision decide(ChargeResult result) {
-        statistics.add(name, limit, result);
-        if (result.remaining() >= 0) {
-            count(result.waitNanos() == 0 ? "allowed" : "denied");
-            return new Decision(
-                    result.waitNanos() == 0, result.remaining(), Duration.ofNanos(result.waitNanos()), false);
-        }
-        count(limit.failsOpen() ? "failed_open" : "failed_closed");
-
-        return new Decision(limit.failsOpen(), 0, limit.failsOpen() ? Duration.ZERO : limit.timeout(), true);
+    private Decision decide(ChargeResult result, boolean isNotFromOwner) {
+        boolean isDecided = result.remaining() >= 0;
+        boolean isFallback = !isDecided || isNotFromOwner && runner.ring.isExclusive(); // otherwise no owner is exact
+        boolean isAllowed = isDecided ? result.waitNanos() == 0 : limit.failsOpen();
+        statistics.add(name, limit, result, isFallback);
+        if (isFallback) count(isAllowed ? "fallback_allowed" : "fallback_denied");
+        else count(isAllowed ? "allowed" : "denied");
+        Duration retryAfter = isDecided || isAllowed ? Duration.ofNanos(result.waitNanos()) : limit.timeout();
+        return new Decision(isAllowed, Math.max(0, result.remaining()), retryAfter, isFallback);
     }
 
     private void count(String outcome) {

@@ -212,6 +212,12 @@ public enum CoverageProbe {
     ROUND_RESTARTED,
     /** The owner of a rate limit changes while its permits are in use. */
     BUCKETS_HANDED_OVER,
+    /** The owner of a rate limit is silent, or the group has no quorum. */
+    BUCKET_ASKED_DIRECTLY,
+    /** A job throws on one member, or that member is not ready. */
+    JOB_LEFT_TO_FITTER,
+    /** A run hangs, and ignores its cancellation. */
+    JOB_RUN_ABANDONED,
     /** A member crashes or loses its lease while it runs a job. */
     JOB_RUN_LOST,
     /** No member can run a job for longer than its occurrences may be late. */

@@ -3,8 +3,10 @@ package dev.grapevine.coordination;
 import static java.time.Duration.ofSeconds;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.RingOptions;
 import dev.grapevine.testkit.SimulatedCluster;
+import java.util.List;
 
 /** Opens the group of the tests. */
 final class Groups {
@@ -23,6 +25,14 @@ final class Groups {
         for (Grapevine node : cluster.nodes())
             group(node).available(ofSeconds(30)).join();
         cluster.runFor(ofSeconds(1));
+    }
+
+    /** Returns the message of each member that reports this. */
+    static List<String> reasons(SimulatedCluster cluster, NodeHealth.Kind kind) {
+        return cluster.up().stream()
+                .flatMap(node -> node.health().reason(kind).stream())
+                .map(NodeHealth.Reason::message)
+                .toList();
     }
 
     static void rollOut(SimulatedCluster cluster, int... indexes) {

@@ -54,10 +54,10 @@ class RateLimiterTest {
         RateLimit lowered = RateLimit.of(2, ofSeconds(2));
         Duration wait = ask(cluster, 0, lowered, "k0").retryAfter();
         assertThat(wait)
-                .as("24 of the 25 tokens that were taken must come back")
-                .isBetween(ofSeconds(23), ofSeconds(24));
+                .as("what was taken stays taken, for one period")
+                .isBetween(ofMillis(1), ofSeconds(2));
         cluster.runFor(wait);
-        assertThat(ask(cluster, 1, lowered, "k0")).isEqualTo(new RateLimiter.Decision(true, 0, Duration.ZERO, false));
+        assertThat(ask(cluster, 1, lowered, "k0")).isEqualTo(new RateLimiter.Decision(true, 1, Duration.ZERO, false));
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
@@ -78,13 +78,15 @@ class RateLimiterTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
-    void aMinorityFailsOpenOrClosedAndSaysSo(SimulatedCluster cluster) {
+    void aMinorityDecidesByItselfAndSaysSo(SimulatedCluster cluster) {
         start(cluster);
         Fault partition = cluster.partition(0);
         cluster.node(0).every(ofSeconds(1), () -> ask(cluster, 0, DAILY, "k"));
         cluster.runFor(ofSeconds(30));
         assertThat(exhaust(cluster, DAILY.failClosed())).containsOnly(10L);
-        assertThat(ask(cluster, 0, DAILY, "k0")).isEqualTo(new RateLimiter.Decision(true, 0, Duration.ZERO, true));
+        assertThat(ask(cluster, 0, DAILY, "k0")).isEqualTo(new RateLimiter.Decision(true, 9, Duration.ZERO, true));
+        assertThat(ask(cluster, 0, DAILY, "k").isAllowed()).isFalse();
+        assertThat(ask(cluster, 0, DAILY.failClosed(), "new").isAllowed()).isFalse();
         assertThat(cluster.node(0).health().has(Kind.RATE_LIMIT_FAILING)).isTrue();
         partition.heal();
         cluster.eventually(

@@ -30,8 +30,8 @@ import picocli.CommandLine.Option;
             "  grapevine sim check --only locks,jobs,partition",
             "  # A year of rollouts, crashes and zone outages on Kubernetes",
             "  grapevine sim check --only pod-life --nodes 3 --faults 200 --seeds 1",
-            "  # What a known fault looks like",
-            "  grapevine sim check --find abandoned-future-keeps-lock --only locks,abandoned-futures,pause",
+            "  # What a failure looks like, in an application that has a bug",
+            "  grapevine sim check --only tickets",
             "  # One history again, with all its events",
             "  grapevine sim check --replay 'seed=7 members=2 locks arbiter crash(20,30,1)' --list"
         })
@@ -107,6 +107,8 @@ public final class CheckCommand extends ReportingCommand {
     public Integer call() throws IOException {
         CheckCommand.class.getClassLoader().setPackageAssertionStatus("dev.grapevine", true); // the costly ones too
         Checker checker = new Checker().workload(CacheWorkload.NAME, CacheWorkload::new);
+        if (only.contains(TicketWorkload.NAME) || plan != null && List.of(plan.split("\\s+")).contains(TicketWorkload.NAME))
+            checker.workload(TicketWorkload.NAME, TicketWorkload::new).invariant(TicketWorkload.SOLD_ONCE);
         if (listsParts) {
             Page page = new Page("The parts of a history");
             checker.parts().forEach((sort, names) -> page.text(sort + ": " + String.join(", ", names)));

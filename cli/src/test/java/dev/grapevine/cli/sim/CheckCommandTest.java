@@ -36,11 +36,11 @@ class CheckCommandTest {
         assertThat(check(
                         1,
                         "--replay",
-                        "seed=1 members=2 locks abandoned-futures(20,20,1)",
+                        "seed=1 members=2 tickets partition(2,5,1)",
                         "--report",
                         report.toString()))
-                .contains("free-lock-is-granted is violated", "futures", "--replay 'seed=1 members=2");
-        assertThat(report).content().contains("free-lock-is-granted");
+                .contains("sold-once is violated", "Sold", "--replay 'seed=1 members=2");
+        assertThat(report).content().contains("sold-once");
     }
 
     @ParameterizedTest(name = "{0}")

@@ -4,64 +4,155 @@ import dev.grapevine.core.Limit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 
-/** Sends this node's requests for tokens to the owners. It needs a lease, or each side of a partition would have its own buckets. */
+/**
+ * Gets decisions for this node's requests for tokens, from the first of these that answers in time:
+ *
+ * <ol>
+ *   <li>the bucket's owner in this epoch, if this node has a lease. That is exact, and all that a limiter which fails closed asks;
+ *   <li>the first member of the key's preference list that responds, by a {@linkplain DirectCalls direct call}. It is told of the last
+ *       refusal, and it inherits the key if the owner stays away. So a fault adds one bucket, and at most doubles what passes;
+ *   <li>this node, with its share of the limit.
+ * </ol>
+ */
 public final class BucketClient {
-    private final class Pending implements Runnable {
-        final GroupMessage.Take take;
-        final Consumer<ChargeResult> onDone;
-        boolean isSent; // in this epoch
+    /** A node that gets no answer from so many members is probably the one that is cut off. */
+    private static final int MAX_CANDIDATES = 5;
 
-        Pending(GroupMessage.Take take, Consumer<ChargeResult> onDone) {
-            this.take = take;
-            this.onDone = onDone;
+    /** Gets the result of a request. */
+    public interface Callback {
+        /** @param isFallback whether it is not that of the owner */
+        void onResult(ChargeResult result, boolean isFallback);
+    }
+
+    private final class Pending implements Runnable {
+        final long id = group.nextId();
+        final Charge charge;
+        final boolean failsOpen;
+        final long timeoutNanos;
+        final long startNanos = group.nowNanos;
+        final Callback callback;
+        boolean isSent; // to the owner of this epoch
+        boolean hasFallenBack;
+        String candidate = ""; // the last that was called directly
+
+        Pending(Charge charge, boolean failsOpen, long timeoutNanos, Callback callback) {
+            this.charge = charge;
+            this.failsOpen = failsOpen;
+            this.timeoutNanos = timeoutNanos;
+            this.callback = callback;
         }
 
         void send() {
-            if (isSent || !group.hasLease()) return;
+            if (isSent || hasFallenBack || !group.hasLease()) return;
             isSent = true;
-            group.send(owner(take.charge()), take);
+            group.send(owner(charge), new GroupMessage.Take(id, charge));
         }
 
-        /** Called at the timeout. */
+        /** @param silenceNanos for how long a member must have been silent to be passed over */
+        void fallBack(long silenceNanos) {
+            hasFallenBack = true;
+            String next = firstResponsive(Charge.slotOf(charge.key()), silenceNanos);
+            long debtNanos = refusals.debtNanos(charge, group.nowNanos);
+            if (next.isEmpty()) end(takeShare(charge), true);
+            else if (next.equals(group.self)) end(bucketOwner.takeDirectly(charge, debtNanos), true);
+            else if (!next.equals(candidate)) calls.send(next, new GroupMessage.TakeDirectly(id, debtNanos, charge));
+            candidate = next;
+        }
+
+        /** Called at the timeout and, unless the limiter fails closed, after half of it. */
         @Override
         public void run() {
-            onResult(take.id(), ChargeResult.UNDECIDED);
+            long remainingNanos = timeoutNanos - (group.nowNanos - startNanos);
+            if (remainingNanos <= 0) giveUp();
+            else {
+                group.after(remainingNanos, this);
+                fallBack(timeoutNanos / 4);
+            }
+        }
+
+        void giveUp() {
+            end(failsOpen ? takeShare(charge) : ChargeResult.UNDECIDED, true);
+        }
+
+        void end(ChargeResult result, boolean isFallback) {
+            pending.remove(id);
+            group.timers.cancel(this);
+            callback.onResult(result, isFallback);
         }
     }
 
     private final Group group;
+    private final DirectCalls calls;
+    private final BucketOwner bucketOwner;
+    private final TokenBuckets refusals; // copies of the buckets that have refused this node
     private final Map<Long, Pending> pending = new LinkedHashMap<>();
 
-    BucketClient(Group group) {
+    BucketClient(Group group, DirectCalls calls, BucketOwner bucketOwner, TokenBuckets refusals) {
         this.group = group;
+        this.calls = calls;
+        this.bucketOwner = bucketOwner;
+        this.refusals = refusals;
     }
 
     private String owner(Charge charge) {
         return group.owner(Charge.slotOf(charge.key()));
     }
 
-    /** Asks for tokens. In an outage that is older than the timeout, it does not wait. */
-    public void take(Charge charge, long timeoutNanos, Consumer<ChargeResult> onDone) {
+    /** Asks for tokens. It does not wait for a member whose outage is older than the wait would be. */
+    public void take(Charge charge, boolean failsOpen, long timeoutNanos, Callback callback) {
         String owner = owner(charge);
-        if (group.stalledNanos(owner) >= timeoutNanos
-                || group.limits.isReached(Limit.PENDING_CHARGES, pending.size())
-                || group.hasBacklog(owner)) {
-            onDone.accept(ChargeResult.UNDECIDED);
+        long patienceNanos = failsOpen ? timeoutNanos / 2 : timeoutNanos;
+        boolean isOwnerAway = group.stalledNanos(owner) >= patienceNanos || group.hasBacklog(owner);
+        Pending request = new Pending(charge, failsOpen, timeoutNanos, callback);
+        if (isOwnerAway && !failsOpen || group.limits.isReached(Limit.PENDING_CHARGES, pending.size())) {
+            request.giveUp();
             return;
         }
-        Pending request = new Pending(new GroupMessage.Take(group.nextId(), charge), onDone);
-        pending.put(request.take.id(), request);
-        group.after(timeoutNanos, request);
-        request.send();
+        pending.put(request.id, request);
+        group.after(patienceNanos, request);
+        if (isOwnerAway) request.fallBack(patienceNanos);
+        else request.send();
     }
 
-    void onResult(long id, ChargeResult result) {
-        Pending request = pending.remove(id);
+    /** Returns an empty name if there is none. */
+    private String firstResponsive(int slot, long silenceNanos) {
+        String first = calls.owners().owner(slot).orElse(group.self);
+        if (!isSilent(first, silenceNanos)) return first;
+        return calls.owners().owners(slot, MAX_CANDIDATES).stream()
+                .filter(member -> !isSilent(member, silenceNanos))
+                .findFirst()
+                .orElse("");
+    }
+
+    private boolean isSilent(String member, long nanos) {
+        return !member.equals(group.self)
+                && (group.hasLease() && group.stalledNanos(member) >= nanos || calls.isSilent(member, nanos));
+    }
+
+    /** Charges the request once for each member, but never more than the bucket holds, so a new client passes. */
+    private ChargeResult takeShare(Charge charge) {
+        int members = Math.max(1, calls.owners().participants().size());
+        long tokens = charge.tokens() > charge.capacity() / members ? charge.capacity() : charge.tokens() * members;
+        return bucketOwner.takeDirectly(
+                new Charge(charge.key(), charge.nanosPerToken(), charge.capacity(), tokens, charge.periodNanos()),
+                refusals.debtNanos(charge, group.nowNanos));
+    }
+
+    void onResult(long id, ChargeResult result, boolean isDirect) {
+        Pending request = pending.get(id);
         if (request == null) return;
-        group.timers.cancel(request);
-        request.onDone.accept(result);
+        if (request.failsOpen && result.equals(ChargeResult.UNDECIDED)) {
+            request.fallBack(request.timeoutNanos / 2);
+            return;
+        }
+        if (request.failsOpen && result.waitNanos() > 0) refusals.onRefused(request.charge, result.waitNanos(), group.nowNanos);
+        request.end(result, isDirect);
+    }
+
+    void onCallFailed(String member) {
+        for (Pending request : List.copyOf(pending.values()))
+            if (request.candidate.equals(member)) request.fallBack(request.timeoutNanos / 2);
     }
 
     void onSessionStarted() {
@@ -75,7 +166,11 @@ public final class BucketClient {
         }
     }
 
+    void sweep() {
+        refusals.sweep(group.nowNanos);
+    }
+
     void close() {
-        List.copyOf(pending.values()).forEach(Pending::run);
+        List.copyOf(pending.values()).forEach(Pending::giveUp);
     }
 }

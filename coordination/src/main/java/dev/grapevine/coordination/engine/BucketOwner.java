@@ -36,6 +36,13 @@ final class BucketOwner {
         else group.send(from, new GroupMessage.Taken(take.id(), ChargeResult.UNDECIDED));
     }
 
+    /** Decides for a key whoever owns it. The bucket goes to its owner with the next change of the owners. */
+    ChargeResult takeDirectly(Charge charge, long knownDebtNanos) {
+        CoverageProbe.BUCKET_ASKED_DIRECTLY.hit();
+        buckets.merge(charge.key(), knownDebtNanos, charge.nanosPerToken(), group.nowNanos);
+        return buckets.take(charge, group.nowNanos);
+    }
+
     void onSynced() {
         for (Deferred next; (next = deferred.poll()) != null; ) onTake(next.member, next.take);
     }
@@ -43,7 +50,7 @@ final class BucketOwner {
     void onBuckets(GroupMessage.Buckets message) {
         CoverageProbe.BUCKETS_HANDED_OVER.hit();
         long[] words = message.words();
-        for (int i = 0; i < words.length; i += TokenBuckets.WORDS)
+        for (int i = 0; i < words.length; i += GroupMessage.Buckets.WORDS)
             buckets.merge(words[i], words[i + 1], words[i + 2], group.nowNanos);
     }
 

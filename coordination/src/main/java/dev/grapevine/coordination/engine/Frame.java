@@ -8,7 +8,7 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A batch of messages on a {@link Channel}, as the request or the response of an RPC.
+ * A batch of messages on a {@link Channel} or of {@link DirectCalls}, as the request or the response of an RPC.
  *
  * @param first the sequence number of the first message
  * @param received how many messages the sender has from the receiver
@@ -29,7 +29,7 @@ public record Frame(long epoch, long first, long received, List<GroupMessage> me
             new GroupMessage.Granted(0, 0),
             new GroupMessage.Busy(0, "", 0),
             new GroupMessage.Released(0),
-            new GroupMessage.Take(0, new Charge(0, 1, 1, 1)),
+            new GroupMessage.Take(0, new Charge(0, 1, 1, 1, 0)),
             new GroupMessage.Taken(0, ChargeResult.UNDECIDED),
             new GroupMessage.Buckets(new long[0]),
             new GroupMessage.Copy(Register.absent("")),
@@ -37,7 +37,9 @@ public record Frame(long epoch, long first, long received, List<GroupMessage> me
             new GroupMessage.ReadDone(0, new BitSet(), Clocks.NONE, 0),
             new GroupMessage.HandedOver(new BitSet()),
             new GroupMessage.Unknown(),
-            new GroupMessage.Wanted(0));
+            new GroupMessage.Wanted(0),
+            new GroupMessage.TakeDirectly(0, 0, new Charge(0, 1, 1, 1, 0)),
+            new GroupMessage.Definition("", "", ""));
 
     @Override
     public Frame visitFields(Fields f) {

@@ -4,6 +4,7 @@ import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.protocol.OutageSeries;
 import dev.grapevine.ring.GroupView;
+import dev.grapevine.ring.OwnerTable;
 import java.util.BitSet;
 import java.util.List;
 
@@ -20,7 +21,8 @@ public final class GroupMachine {
     public static final long CANCELLATION_GRACE_NANOS = 10_000_000_000L;
 
     private static final long SECOND_NANOS = 1_000_000_000;
-    private static final int HEAP_BYTES_PER_BUCKET = 120; // so that they take about a third of it
+    private static final int HEAP_BYTES_PER_BUCKET = 120; // so that they take at most two fifths of it
+    private static final int BUCKETS_PER_REFUSAL = 8; // that a member remembers
 
     /** The effects of the machine. */
     public interface Output {
@@ -37,6 +39,8 @@ public final class GroupMachine {
     private final LockClient locks;
     private final LockTable lockTable;
     private final TokenBuckets buckets;
+    private final DirectCalls direct;
+    private final Definitions definitions;
     private final BucketClient limits;
     private final BucketOwner bucketOwner;
     private final JobTable jobs;
@@ -52,8 +56,14 @@ public final class GroupMachine {
         locks = new LockClient(group);
         lockTable = new LockTable(group, registers);
         buckets = new TokenBuckets(heapBytes / HEAP_BYTES_PER_BUCKET, salt);
-        limits = new BucketClient(group);
+        direct = new DirectCalls(group);
+        definitions = new Definitions(group, direct);
         bucketOwner = new BucketOwner(group, buckets);
+        limits = new BucketClient(
+                group,
+                direct,
+                bucketOwner,
+                new TokenBuckets(heapBytes / HEAP_BYTES_PER_BUCKET / BUCKETS_PER_REFUSAL, salt));
         jobs = new JobTable(group, locks, registers, store);
         group.after(0, this::onSecond);
     }
@@ -68,6 +78,15 @@ public final class GroupMachine {
 
     public BucketClient limits() {
         return limits;
+    }
+
+    public Definitions definitions() {
+        return definitions;
+    }
+
+    /** Takes the owners that follow from the member list, which count while this node has no lease. */
+    public void onLiveOwners(OwnerTable owners) {
+        if (!group.hasLease()) direct.setOwners(owners);
     }
 
     public JobTable jobs() {
@@ -91,6 +110,7 @@ public final class GroupMachine {
             locks.onSessionEnded();
         }
         group.view = view;
+        if (group.hasLease()) direct.setOwners(view.owners());
         if (view.epoch() != before.epoch() || !view.members().equals(before.members())) {
             bucketOwner.beforeEpoch();
             group.onEpoch();
@@ -110,6 +130,7 @@ public final class GroupMachine {
     private void onSecond() {
         group.after(SECOND_NANOS, this::onSecond);
         buckets.sweep(group.nowNanos);
+        limits.sweep();
         registers.sweep();
         lockTable.onSecond();
         jobs.onSecond();
@@ -120,14 +141,41 @@ public final class GroupMachine {
 
     /** Handles a peer's RPC, and returns the response. */
     public Frame onRequest(String from, Frame request) {
+        if (request.epoch() == DirectCalls.EPOCH)
+            return new Frame(
+                    DirectCalls.EPOCH,
+                    0,
+                    0,
+                    request.messages().stream().map(this::answerDirectly).toList());
         if (request.epoch() != group.view.epoch() || !group.isMember(from)) return Frame.NONE;
         Channel channel = group.channel(from);
         deliver(channel, request);
         return channel.frame(group.nowNanos);
     }
 
+    private GroupMessage answerDirectly(GroupMessage request) {
+        return switch (request) {
+            case GroupMessage.TakeDirectly take ->
+                new GroupMessage.Taken(take.id(), bucketOwner.takeDirectly(take.charge(), take.debtNanos()));
+            case GroupMessage.Definition definition -> definitions.answer(definition);
+            default -> new GroupMessage.Synced();
+        };
+    }
+
+    private void onDirectResponse(String from, List<GroupMessage> answers) {
+        direct.onCallEnded(from, !answers.isEmpty());
+        if (answers.isEmpty()) limits.onCallFailed(from);
+        for (GroupMessage answer : answers)
+            if (answer instanceof GroupMessage.Taken taken) limits.onResult(taken.id(), taken.result(), true);
+            else if (answer instanceof GroupMessage.Definition definition) definitions.onAnswer(definition);
+    }
+
     /** Handles the end of an RPC; the response is {@link Frame#NONE} if it failed. */
     public void onResponse(String from, Frame request, Frame response) {
+        if (request.epoch() == DirectCalls.EPOCH) {
+            onDirectResponse(from, response.messages());
+            return;
+        }
         Channel channel = group.channels.get(from);
         if (channel == null || request.epoch() != group.view.epoch()) return;
         channel.onCallEnded(
@@ -153,7 +201,7 @@ public final class GroupMachine {
     private void onMessage(String from, GroupMessage message) {
         switch (message) {
             case GroupMessage.Take take -> bucketOwner.onTake(from, take);
-            case GroupMessage.Taken taken -> limits.onResult(taken.id(), taken.result());
+            case GroupMessage.Taken taken -> limits.onResult(taken.id(), taken.result(), false);
             case GroupMessage.Acquire acquire -> lockTable.onAcquire(from, acquire);
             case GroupMessage.Granted granted -> locks.onGranted(granted);
             case GroupMessage.Release release -> lockTable.onRelease(from, release);
@@ -166,6 +214,8 @@ public final class GroupMachine {
             case GroupMessage.Read read -> registers.onRead(from, read);
             case GroupMessage.ReadDone done -> registers.onReadDone(from, done);
             case GroupMessage.Unknown unknown -> {}
+            case GroupMessage.TakeDirectly onlyOutsideOfEpochs -> {}
+            case GroupMessage.Definition onlyOutsideOfEpochs -> {}
             case GroupMessage.Sync sync -> group.send(from, new GroupMessage.Synced());
             case GroupMessage.Synced synced -> {
                 if (group.barrier.onSynced(from)) onBarrier();
@@ -195,6 +245,7 @@ public final class GroupMachine {
             endEpochNanos = group.nowNanos + SECOND_NANOS / 4;
             output.endEpoch(group.view.epoch());
         }
+        direct.flush(output::call);
         long nextNanos = Math.min(group.timers.nextDeadlineNanos(), group.barrier.nextDeadlineNanos());
         for (Channel channel : group.channels.values()) {
             if (channel.dueNanos() <= group.nowNanos) output.call(channel.peer, channel.request(group.nowNanos));

@@ -115,7 +115,27 @@ sealed interface GroupMessage extends Encodable {
         }
     }
 
-    /** Responds to {@link Take}. */
+    /** Asks for tokens without a lease or the owner, and tells what the sender knows to be missing from the bucket. */
+    record TakeDirectly(long id, long debtNanos, Charge charge) implements GroupMessage {
+        @Override
+        public TakeDirectly visitFields(Fields f) {
+            return new TakeDirectly(
+                    f.varint(id), f.varint(debtNanos, 0, Charge.MAX_REFILL_NANOS), charge.visitFields(f));
+        }
+    }
+
+    /** How a member defines a job or a rate limiter. It is the request of {@link Definitions}, and the response. */
+    record Definition(String key, String member, String text) implements GroupMessage {
+        @Override
+        public Definition visitFields(Fields f) {
+            return new Definition(
+                    GroupMessage.key(key, f),
+                    f.string(member, 1, Member.MAX_NAME_BYTES),
+                    f.string(text, 1, 4 * JobRecord.MAX_TEXT));
+        }
+    }
+
+    /** Responds to {@link Take} and {@link TakeDirectly}. */
     record Taken(long id, ChargeResult result) implements GroupMessage {
         @Override
         public Taken visitFields(Fields f) {
@@ -126,14 +146,15 @@ sealed interface GroupMessage extends Encodable {
     /** Hands token buckets to their new owner: the key, the nanoseconds until it is full, and those per token, of each. */
     @SuppressWarnings("ArrayRecordComponent") // there may be a million buckets
     record Buckets(long[] words) implements GroupMessage {
-        static final int MAX_WORDS = 32 * TokenBuckets.WORDS;
+        static final int WORDS = 3;
+        static final int MAX_WORDS = 32 * WORDS;
 
         @Override
         public Buckets visitFields(Fields f) {
             long[] visited = f.longs(words, MAX_WORDS);
-            f.check(visited.length % TokenBuckets.WORDS == 0);
+            f.check(visited.length % WORDS == 0);
             for (int i = 0; i < visited.length; i++)
-                f.check(i % TokenBuckets.WORDS == 0 || visited[i] > 0 && visited[i] <= Charge.MAX_REFILL_NANOS);
+                f.check(i % WORDS == 0 || visited[i] > 0 && visited[i] <= Charge.MAX_REFILL_NANOS);
             return new Buckets(visited);
         }
     }

@@ -252,6 +252,7 @@ public final class JobMachine {
 
     private boolean yieldsTo(long fittest, JobRecord stored) {
         if (fittest <= fitness.of(stored, group.isReady)) return false;
+        CoverageProbe.JOB_LEFT_TO_FITTER.hit();
         if (yieldedSequence != version.sequence()) yieldedNanos = group.nowNanos;
         yieldedSequence = version.sequence();
         return group.nowNanos - yieldedNanos < MAX_YIELD_NANOS;
@@ -323,6 +324,7 @@ public final class JobMachine {
     }
 
     private void abandon() {
+        CoverageProbe.JOB_RUN_ABANDONED.hit();
         listener.onAbandoned();
         onTaskEnded(lock().token, JobRecord.Outcome.LOST, "");
     }

@@ -7,6 +7,7 @@ final class Keys {
     static final String JOB_RECORD = "r/";
     static final String CONTROL_LOCK = "k/";
     static final String CONTROL = "c/";
+    static final String LIMITER = "t/";
 
     private Keys() {}
 

@@ -64,7 +64,7 @@ class ArbiterJobStoreTest implements ArbiterJobStore.Calls {
     @Test
     void theStoredTextOfARegisterStaysTheSame() {
         Register paused = new Register(
-                Keys.CONTROL_LOCK + "j", 7, 2, "a", Register.encode(new JobControl(true, 5, 6, Headers.NONE)), 1);
+                Keys.CONTROL_LOCK + "j", 7, 2, "a", Register.encode(new JobControl(true, 5, 6, Headers.NONE, 0)), 1);
         String text = "job1:AS0HAgFhAwEFBgA=";
 
         assertThat(RegisterText.encode(paused)).isEqualTo(text);
@@ -145,7 +145,7 @@ class ArbiterJobStoreTest implements ArbiterJobStore.Calls {
                 new JobRecord.Attempt(retry, LONGEST_NAME, Long.MAX_VALUE, time, time, JobRecord.Outcome.FAILED, text);
         List<JobRecord.Retry> retries = Collections.nCopies(JobRecord.MAX_RETRIES, retry);
         JobRecord record =
-                new JobRecord(text, time, time, time, retries, Collections.nCopies(JobRecord.MAX_ATTEMPTS, attempt));
+                new JobRecord(text, time, time, time, retries, Collections.nCopies(JobRecord.MAX_ATTEMPTS, attempt), text);
         JobRecord stored = JobRecord.of(storeLargest(KEY, Register.encode(record)));
         assertThat(stored.retries()).isEqualTo(retries);
         assertThat(List.of(stored.cursor(), stored.next(), stored.triggered())).containsOnly(time);
@@ -156,7 +156,7 @@ class ArbiterJobStoreTest implements ArbiterJobStore.Calls {
     @Test
     void aTriggerWithLongHeadersIsStoredWithoutThem() {
         byte[] headers = Headers.encode(Map.of("baggage", "b".repeat(4_000)));
-        JobControl stored = JobControl.of(storeLargest("c/j", Register.encode(new JobControl(true, 1, 2, headers))));
+        JobControl stored = JobControl.of(storeLargest("c/j", Register.encode(new JobControl(true, 1, 2, headers, 0))));
         assertThat(stored.isPaused()).isTrue();
         assertThat(stored.triggered()).isEqualTo(2);
     }

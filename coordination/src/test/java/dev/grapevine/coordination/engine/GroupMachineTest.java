@@ -78,7 +78,7 @@ class GroupMachineTest {
     @Tag("slow")
     void aDamagedFrameIsRejectedOrHandled() {
         Register record = new Register(
-                "r/j", 1, 1, "b", Register.encode(new JobRecord("daily", 1, 2, 0, List.of(), List.of())), SECOND);
+                "r/j", 1, 1, "b", Register.encode(new JobRecord("daily", 1, 2, 0, List.of(), List.of(), "")), SECOND);
         byte[] valid = Register.encode(new Frame(
                 1,
                 0,
@@ -89,11 +89,14 @@ class GroupMachineTest {
                         new GroupMessage.Acquire(2, "l", Acquisition.Mode.WAIT),
                         new GroupMessage.Release(1, "l"),
                         new GroupMessage.Buckets(new long[] {7, SECOND, 5}),
-                        new GroupMessage.Take(3, new Charge(7, SECOND, 10, 1)),
+                        new GroupMessage.Take(3, new Charge(7, SECOND, 10, 1, 0)),
                         new GroupMessage.Copy(record),
                         new GroupMessage.Read(4, List.of(record), List.of("r/j"), 5),
-                        new GroupMessage.ReadDone(1, BitSet.valueOf(new long[] {2}), Clocks.of(5)),
+                        new GroupMessage.ReadDone(1, BitSet.valueOf(new long[] {2}), Clocks.of(5), 9),
                         new GroupMessage.HandedOver(BitSet.valueOf(new long[] {5})),
+                        new GroupMessage.Wanted(1),
+ new GroupMessage.TakeDirectly(5, SECOND, new Charge(7, SECOND, 10, 1, SECOND)),
+ new GroupMessage.Definition("j/j", "b", "daily"),
                         new GroupMessage.Granted(1, 1))));
         SplittableRandom random = new SplittableRandom(1);
         int rejected = 0;
@@ -110,6 +113,7 @@ class GroupMachineTest {
             }
             GroupMachine machine = machine();
             decode(Register.encode(machine.onRequest("b", frame)));
+            decode(Register.encode(machine.onRequest("b", new Frame(DirectCalls.EPOCH, 0, 0, frame.messages()))));
             machine.jobs().records();
             machine.end();
         }
@@ -124,7 +128,7 @@ class GroupMachineTest {
     void anOwnerWaitsForEveryMemberAndNamesTheSilentOne() {
         GroupMachine machine = machine();
         List<ChargeResult> results = new ArrayList<>();
-        machine.limits().take(new Charge(7, SECOND, 10, 1), 60 * SECOND, results::add);
+        machine.limits().take(new Charge(7, SECOND, 10, 1, 0), false, 60 * SECOND, (result, isFallback) -> results.add(result));
         machine.end();
         for (int second = 1; second <= 22; second++) machine.begin(VIEW, second * SECOND, 0);
         machine.onRequest("b", new Frame(2, 0, 1, List.of(new GroupMessage.Synced())));
@@ -140,7 +144,7 @@ class GroupMachineTest {
     @Test
     void newEpochsDoNotHideAMemberThatStaysSilent() {
         GroupMachine machine = machine();
-        machine.limits().take(new Charge(7, SECOND, 10, 1), 60 * SECOND, result -> {});
+        machine.limits().take(new Charge(7, SECOND, 10, 1, 0), false, 60 * SECOND, (result, isFallback) -> {});
         machine.end();
         for (int second = 1; second < 24; second++) {
             machine.begin(view(1 + second / 6), second * SECOND, 0);
@@ -171,7 +175,7 @@ class GroupMachineTest {
     @Test
     void fullBucketsAreGoneAfterEightSweeps() {
         TokenBuckets buckets = new TokenBuckets(10_000, 0);
-        new SplittableRandom(1).longs(10_000).forEach(key -> buckets.take(new Charge(key, SECOND, 10, 1), 0));
+        new SplittableRandom(1).longs(10_000).forEach(key -> buckets.take(new Charge(key, SECOND, 10, 1, 0), 0));
         assertThat(buckets.size()).isEqualTo(10_000);
         for (int i = 0; i < 8; i++) buckets.sweep(SECOND);
         assertThat(buckets.size()).isZero();

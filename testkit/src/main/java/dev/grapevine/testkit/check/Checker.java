@@ -257,7 +257,7 @@ public final class Checker {
         List<String> names = KnownFault.ALL.stream().map(KnownFault::name).toList();
         if (!names.contains(knownFault))
             throw new IllegalArgumentException(
-                    "there is no known fault \"" + knownFault + "\": choose from " + String.join(", ", names));
+                    "there is no known fault \"" + knownFault + "\": " + (names.isEmpty() ? "all are fixed" : "choose from " + String.join(", ", names)));
         wanted = knownFault;
         return this;
     }

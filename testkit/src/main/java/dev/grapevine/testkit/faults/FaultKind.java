@@ -64,7 +64,8 @@ public enum FaultKind {
     SLOW_LISTENERS,
     HANGING_CODE,
     THROWING_CODE,
-    ABANDONED_FUTURES;
+    ABANDONED_FUTURES,
+    UNREADY;
 
     /** Returns whether the setup has what this fault breaks. */
     public boolean fits(Setup setup) {
@@ -160,6 +161,7 @@ public enum FaultKind {
             case HANGING_CODE -> ProcessFaults.hang(fault);
             case THROWING_CODE -> ProcessFaults.misbehave(fault, Cause.THROWING_CODE, "handlers and jobs throw");
             case ABANDONED_FUTURES -> ProcessFaults.misbehave(fault, Cause.ABANDONED_FUTURES, "futures are abandoned");
+            case UNREADY -> ProcessFaults.misbehave(fault, Cause.UNREADY, "the application is not ready");
         }
     }
 }

@@ -180,7 +180,7 @@ enum Focus {
                 switch (kind) {
                     case PARTITION, CLOCK_JUMP, SHIFTING_PARTITION -> 30;
                     case PAUSE_ON_EVENT, CHANGE_SETTINGS, ISOLATE_ALL, CRASH -> 18;
-                    case HANGING_CODE, THROWING_CODE, ABANDONED_FUTURES, PAUSE -> 10;
+                    case HANGING_CODE, THROWING_CODE, ABANDONED_FUTURES, UNREADY, PAUSE -> 10;
                     case ROLLOUT, FULL_STOP, CRASH_ON_EVENT, PARTITION_ON_EVENT -> 6;
                     default -> 1;
                 };

@@ -1,22 +1,37 @@
 package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.coordination.Coordination;
+import dev.grapevine.testkit.history.Disturbance;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Workload;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** Opens the group of the locks, jobs and rate limits. Each member stands for election, and holds a lock of its own. */
 final class GroupWorkload implements Workload {
     private static final String GROUP = "shop";
+    private static final Set<Disturbance.Cause> OF_APPLICATION = EnumSet.of(
+            Disturbance.Cause.SLOW_LISTENERS,
+            Disturbance.Cause.HANGING_CODE,
+            Disturbance.Cause.THROWING_CODE,
+            Disturbance.Cause.ABANDONED_FUTURES,
+            Disturbance.Cause.UNREADY);
+
     static final String RING = "grapevine/group/" + GROUP;
     static final String LEADER = LockWorkload.PREFIX + "leader";
 
     /** The lock of each process, which it holds for as long as its lease in the group lasts. */
     static final String SESSION = "session/";
 
+    /** The application has told its group this. */
+    record Ready(boolean isReady) {}
+
+    private final Set<Instance> unready = ConcurrentHashMap.newKeySet();
     private final Claims claims = new Claims();
     private final RingWatch watch = new RingWatch();
 
@@ -45,8 +60,13 @@ final class GroupWorkload implements Workload {
     public void sample(Instance instance) {
         if (!instance.pod().isParticipant()) return;
         claims.sample(instance);
-        if (instance.isAwake())
-            watch.sample(instance, instance.node().ring(RING, instance.pod().ringOptions()));
+        if (!instance.isAwake()) return;
+        watch.sample(instance, instance.node().ring(RING, instance.pod().ringOptions()));
+        boolean isReady = instance.remaining(Disturbance.Cause.UNREADY) == 0;
+        if (isReady ? unready.remove(instance) : unready.add(instance)) {
+            instance.record(new Ready(isReady));
+            group(instance).setReady(isReady);
+        }
     }
 
     @Override
@@ -59,6 +79,19 @@ final class GroupWorkload implements Workload {
         return Tenure.byResource(history, SESSION).values().stream()
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    /** Returns whether a process could have taken work for a whole period, in which only applications had faults. */
+    static boolean hasOtherWorker(History history, List<Tenure> sessions, Instance self, double from, double to) {
+        double since = history.lastHealthy(from);
+        return since > 0
+                && history.disturbances(since, to).stream().allMatch(fault -> OF_APPLICATION.contains(fault.cause()))
+                && sessions.stream()
+                        .anyMatch(session -> session.owner != self
+                                && session.from <= since
+                                && session.to >= to
+                                && history.disturbances(since, to, Disturbance.Cause.UNREADY).stream()
+                                        .noneMatch(fault -> fault.hits(session.owner)));
     }
 
     /** Returns whether the cluster was healthy for a period, and every participant had its lease all the while. */

@@ -190,12 +190,12 @@ final class HealthInvariants {
         if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL)
             return history.had(0, report.at(), Cause.CLOCK);
         if (reason.kind() == Kind.SEPARATION_SHORTENED) return SeparationInvariants.mayLackMemory(history);
-        // It lasts until the job's next run, and a group that has stopped starts none.
+        // It lasts until the job's next success. A group that has stopped starts no run, and wrong clocks delay them.
         if (reason.kind() == Kind.JOB_FAILING)
-            return history.had(0, report.at(), Cause.THROWING_CODE)
-                    && (reason.affected().equals(List.of(JobWorkload.NIGHTLY))
-                            || report.fact().reasons().stream()
-                                    .anyMatch(other -> other.kind() == Kind.RING_UNAVAILABLE));
+            return reason.affected().equals(List.of(JobWorkload.NIGHTLY)) && JobInvariants.mayHaveFailed(history)
+                    || history.had(0, report.at(), Cause.CLOCK)
+                    || mayHaveStopped(history, report.at() - History.SETTLING);
+        if (reason.kind() == Kind.DEFINITIONS_DIFFER) return RateLimitWorkload.mayDiffer(history, report.at());
         if (reason.kind() == Kind.QUORUM_LOST || reason.affected().equals(List.of("replicatedToQuorum")))
             return report.fact().failedMembers() > peers.size();
         List<String> affected = peers.stream()
@@ -220,6 +220,8 @@ final class HealthInvariants {
             double at = alarms.at();
             List<Kind> kinds = alarms.fact().kinds().stream()
                     .filter(kind -> kind.feature() != Feature.NETWORK)
+                    .filter(kind -> kind != Kind.DEFINITIONS_DIFFER || !RateLimitWorkload.mayDiffer(history, at))
+                    .filter(kind -> kind != Kind.JOB_FAILING || !isCostOfStop(alarms.fact()))
                     // That option comes with bursts that are larger than the buffer, so the loss is real.
                     .filter(kind ->
                             kind != Kind.MESSAGES_LOST || !history.setup().has(Option.SMALL_TOPIC_BUFFER))
@@ -242,6 +244,12 @@ final class HealthInvariants {
                         () -> instance + " reports " + kinds + ": "
                                 + alarms.fact().messages());
         }
+    }
+
+    /** A graceful stop cuts the long job's run short, and occurrences are skipped after a stop of all. */
+    private static boolean isCostOfStop(Alarms alarms) {
+        return alarms.messages().stream()
+                .anyMatch(message -> message.contains(JobWorkload.NIGHTLY) || message.contains(" has skipped "));
     }
 
     private static void detoursAreVisible(History history, Checks checks) {

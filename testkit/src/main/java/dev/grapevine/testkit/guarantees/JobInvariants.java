@@ -1,13 +1,16 @@
 package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.NodeHealth;
+import dev.grapevine.coordination.JobStatus;
 import dev.grapevine.testkit.guarantees.JobWorkload.Begins;
 import dev.grapevine.testkit.guarantees.JobWorkload.Ends;
 import dev.grapevine.testkit.guarantees.JobWorkload.Outcome;
 import dev.grapevine.testkit.history.Call;
 import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.testkit.history.Period;
@@ -26,9 +29,6 @@ import java.util.stream.Stream;
 
 /** Scheduled jobs. */
 final class JobInvariants {
-    /** What a violation says of a run that has neither returned nor thrown. */
-    static final String LOST = "was lost";
-
     private static final long MAX_CLOCK_STEP_MILLIS = Duration.ofHours(3).toMillis();
 
     /** The longest backoff, and some runs before it. */
@@ -37,7 +37,11 @@ final class JobInvariants {
     /** An arbiter that a rollout has added has all records after this time. */
     private static final double REPAIR_SECONDS = 11;
 
-    private static final int ATTEMPTS_ON_ONE_MEMBER = 3;
+    /** For a member to learn of an order or a change of readiness, which takes a second, and to act. */
+    private static final double REACTION_SECONDS = 3;
+
+    /** The job is then overdue, or its run far longer than usual. */
+    private static final double HUNG_SECONDS = 90;
 
     static final List<Invariant> ALL = List.of(
             new Invariant("occurrence-starts-once", JobInvariants::occurrenceStartsOnce),
@@ -46,7 +50,10 @@ final class JobInvariants {
             new Invariant("retries-finish", JobInvariants::retriesFinish),
             new Invariant("paused-job-stays-paused", JobInvariants::pausedJobStaysPaused),
             new Invariant("run-is-done-or-reported", JobInvariants::runIsDoneOrReported),
-            new Invariant("retry-goes-elsewhere", JobInvariants::retryGoesElsewhere));
+            new Invariant("retry-goes-elsewhere", JobInvariants::retryGoesElsewhere),
+            new Invariant("no-occurrence-vanishes", JobInvariants::noOccurrenceVanishes),
+            new Invariant("hung-run-ends-or-is-reported", JobInvariants::hungRunEndsOrIsReported),
+            new Invariant("unready-member-takes-no-work", JobInvariants::unreadyMemberTakesNoWork));
 
     private JobInvariants() {}
 
@@ -226,12 +233,11 @@ final class JobInvariants {
             checks.require(
                     outcome == Outcome.DONE
                             || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end)
-                            || Excuse.LOST_JOB_RECORD.applies(
-                                    checks, outcome == Outcome.THREW && mayHaveLostRecord(history, last.at(), end)),
+                            || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, last.at(), end)),
                     end,
                     JobWorkload.NIGHTLY,
                     () -> "the last run, on " + last.instance() + ", "
-                            + (outcome == Outcome.THREW ? "has thrown" : LOST) + ", and nobody reports that");
+                            + (outcome == Outcome.THREW ? "has thrown" : "was lost or cancelled") + ", and nobody reports that");
     }
 
     private static void retryGoesElsewhere(History history, Checks checks) {
@@ -241,20 +247,106 @@ final class JobInvariants {
         for (Event<Begins> run : runs(history, JobWorkload.RETRIED))
             attempts.computeIfAbsent(run.fact().scheduledMillis(), millis -> new ArrayList<>())
                     .add(run);
-        for (List<Event<Begins>> runs : attempts.values()) {
-            Event<Begins> first = runs.getFirst();
-            List<Event<Begins>> early = runs.subList(0, Math.min(runs.size(), ATTEMPTS_ON_ONE_MEMBER));
-            double at = early.getLast().at();
-            boolean hasOther = sessions.stream()
-                    .anyMatch(session ->
-                            session.owner != first.instance() && session.from <= first.at() && session.to > at);
-            if (outcome(ends, first) == Outcome.THREW && hasOther)
-                checks.require(
-                        early.size() < ATTEMPTS_ON_ONE_MEMBER
-                                || early.stream().anyMatch(run -> run.instance() != first.instance()),
-                        first.at(),
-                        "scheduledMillis=" + first.fact().scheduledMillis(),
-                        () -> "three attempts in a row go to " + first.instance() + ", on which the job throws");
+        for (List<Event<Begins>> runs : attempts.values())
+            for (int i = 1; i < runs.size(); i++) {
+                Event<Begins> failed = runs.get(i - 1);
+                Event<Begins> retry = runs.get(i);
+                // Once it has failed on others too, they take turns.
+                boolean isFirstFailure = runs.subList(0, i).stream().allMatch(run -> run.instance() == failed.instance());
+                if (isFirstFailure
+                        && outcome(ends, failed) != Outcome.DONE
+                        && GroupWorkload.hasOtherWorker(history, sessions, failed.instance(), failed.at(), retry.at()))
+                    checks.require(
+                            retry.instance() != failed.instance(),
+                            retry.at(),
+                            "scheduledMillis=" + failed.fact().scheduledMillis(),
+                            () -> "the retry goes to " + failed.instance() + ", on which the job has just failed");
+            }
+    }
+
+    /** If the occurrence before a run has not begun, the record says what became of it. */
+    private static void noOccurrenceVanishes(History history, Checks checks) {
+        Map<Long, JobWorkload.Follows> follows = new HashMap<>();
+        for (Event<JobWorkload.Follows> event : history.events(JobWorkload.Follows.class))
+            follows.put(event.fact().token(), event.fact());
+        List<Event<Begins>> runs = new ArrayList<>(runs(history, JobWorkload.ONCE));
+        runs.sort(Comparator.comparingLong(run -> run.fact().token()));
+        for (int i = 1; i < runs.size(); i++) {
+            Event<Begins> before = runs.get(i - 1);
+            Event<Begins> run = runs.get(i);
+            long missing = before.fact().scheduledMillis() + 1_000L * JobWorkload.PERIOD;
+            JobWorkload.Follows recorded = follows.get(run.fact().token());
+            if (!run.instance().wasAwake(run.at(), run.at())) continue;
+            checks.require(
+                    run.fact().scheduledMillis() <= missing
+                            || recorded != null
+                                    && recorded.outcome() != JobStatus.Outcome.SUCCEEDED
+                                    && recorded.scheduledMillis() != before.fact().scheduledMillis()
+                            || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, before.at(), run.at()))
+                            || Quorums.excusesTwoOwners(history, checks, run.at()),
+                    run.at(),
+                    JobWorkload.ONCE,
+                    () -> "the occurrence of " + Instant.ofEpochMilli(missing) + " has neither begun nor an outcome");
         }
+    }
+
+    private static void hungRunEndsOrIsReported(History history, Checks checks) {
+        Map<String, List<Tenure>> runs = Tenure.byResource(history, JobWorkload.PREFIX);
+        for (Tenure run : runs.getOrDefault(JobWorkload.RETRIED, List.of()))
+            requireEnd(history, checks, run, run.from + 1.1 * JobWorkload.TIMEOUT, "its timeout");
+        for (Call<JobWorkload.Cancel> cancel : history.calls(JobWorkload.Cancel.class))
+            for (Tenure run : runs.getOrDefault(JobWorkload.NIGHTLY, List.of()))
+                if (cancel.succeeded()
+                        && run.covers(cancel.invokedAt())
+                        && !Quorums.excusesTwoOwners(history, checks, cancel.endedAt()))
+                    requireEnd(history, checks, run, cancel.endedAt(), "its cancellation");
+        for (Tenure run : runs.getOrDefault(JobWorkload.ONCE, List.of())) {
+            double at = run.from + HUNG_SECONDS;
+            if (at + REACTION_SECONDS < Math.min(run.to, history.now()) && run.owner.wasAwake(run.from, at))
+                checks.require(
+                        HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), at),
+                        at,
+                        run.resource,
+                        () -> "the run on " + run.owner + " hangs, and nobody reports that");
+        }
+    }
+
+    private static void requireEnd(History history, Checks checks, Tenure run, double since, String cause) {
+        double at = since + REACTION_SECONDS;
+        if (at < history.now() && run.owner.wasAwake(run.from, at))
+            checks.require(run.to <= at, at, run.resource, () -> "the run on " + run.owner + " goes on after " + cause);
+    }
+
+    private static void unreadyMemberTakesNoWork(History history, Checks checks) {
+        List<Tenure> sessions = GroupWorkload.sessions(history);
+        List<Event<GroupWorkload.Ready>> changes = history.events(GroupWorkload.Ready.class);
+        List<Tenure> terms = Tenure.byResource(history, GroupWorkload.LEADER).getOrDefault(GroupWorkload.LEADER, List.of());
+        for (Event<GroupWorkload.Ready> change : changes) {
+            Instance member = change.instance();
+            double from = change.at() + REACTION_SECONDS;
+            double to = changes.stream()
+                    .filter(next -> next.instance() == member && next.at() > change.at())
+                    .mapToDouble(Event::at)
+                    .findFirst()
+                    .orElse(history.now());
+            if (change.fact().isReady()
+                    || from >= to
+                    || !GroupWorkload.hasOtherWorker(history, sessions, member, change.at(), to)) continue;
+            checks.require(
+                    history.events(Begins.class).stream()
+                                    .noneMatch(run -> run.instance() == member && run.at() > from && run.at() < to)
+                            && terms.stream().noneMatch(term -> term.owner == member && term.from < to && term.to > from),
+                    from,
+                    member.toString(),
+                    () -> member + " is not ready, and starts a run or leads while another could");
+        }
+    }
+
+    /** Returns whether the last run of the job that is triggered may not have succeeded. */
+    static boolean mayHaveFailed(History history) {
+        List<Event<Begins>> runs = runs(history, JobWorkload.NIGHTLY);
+        double since = runs.isEmpty() ? 0 : runs.getLast().at();
+        return !runs.isEmpty() && outcome(ends(history, JobWorkload.NIGHTLY), runs.getLast()) != Outcome.DONE
+                || history.disturbances(since, history.now()).stream().anyMatch(fault -> fault.cause() != Cause.START);
     }
 }

@@ -1,15 +1,19 @@
 package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.coordination.JobOptions;
+import dev.grapevine.coordination.JobRun;
+import dev.grapevine.coordination.JobStatus;
 import dev.grapevine.coordination.Schedule;
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Workload;
 import java.time.Duration;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.OptionalLong;
 
-/** Schedules four jobs: one without retries, one with, one that is paused, and a long one that runs only when it is triggered. */
+/** Schedules four jobs: one without retries, one with retries and a timeout, one that is paused, and a long one that runs only when it is triggered, and may be cancelled. */
 @SuppressWarnings("FutureReturnValueIgnored") // the history has each outcome
 final class JobWorkload implements Workload {
     static final String PREFIX = "job/";
@@ -18,6 +22,7 @@ final class JobWorkload implements Workload {
     static final String PAUSED = PREFIX + "paused";
     static final String NIGHTLY = PREFIX + "nightly";
     static final int PERIOD = 5;
+    static final int TIMEOUT = 15;
 
     record Begins(String job, long scheduledMillis, int attempt, long token) {}
 
@@ -28,6 +33,11 @@ final class JobWorkload implements Workload {
     }
 
     record Ends(String job, long token, Outcome outcome) {}
+
+    /** What the job's record says of the occurrence before the one that begins. */
+    record Follows(long token, long scheduledMillis, JobStatus.Outcome outcome) {}
+
+    record Cancel() {}
 
     record Pause() {}
 
@@ -46,7 +56,7 @@ final class JobWorkload implements Workload {
                 instance,
                 RETRIED,
                 Schedule.fixedRate(period.multipliedBy(2)),
-                JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)),
+                JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)).withTimeout(Duration.ofSeconds(TIMEOUT)),
                 7);
         schedule(instance, PAUSED, Schedule.fixedRate(period), JobOptions.DEFAULT, 0);
         schedule(instance, NIGHTLY, Schedule.cron("0 0 29 2 *", ZoneOffset.UTC), JobOptions.DEFAULT, 30);
@@ -59,6 +69,7 @@ final class JobWorkload implements Workload {
                     instance,
                     job,
                     () -> run.isCancelled() ? OptionalLong.empty() : OptionalLong.of(run.fencingToken()));
+            if (job.equals(ONCE)) recordPredecessor(instance, run);
             Outcome outcome = Outcome.THREW;
             try {
                 RpcWorkload.misbehave(instance);
@@ -66,6 +77,7 @@ final class JobWorkload implements Workload {
                 if (seconds > 0.5) instance.sleep(seconds);
                 outcome = Outcome.DONE;
             } catch (IllegalStateException e) {
+                if (run.isCancelled() && instance.random().nextBoolean()) hangOn(instance);
                 if (!run.isCancelled() || instance.random().nextInt(4) == 0)
                     throw e; // most tasks just return when they are cancelled
             } finally {
@@ -73,6 +85,21 @@ final class JobWorkload implements Workload {
                 instance.record(new Ends(job, run.fencingToken(), run.isCancelled() ? Outcome.CANCELLED : outcome));
             }
         });
+    }
+
+    private static void recordPredecessor(Instance instance, JobRun run) {
+        for (JobStatus job : GroupWorkload.group(instance).jobs().list()) {
+            List<JobStatus.Run> runs = job.runs();
+            if (job.name().equals(ONCE) && runs.size() > 1 && runs.getFirst().fencingToken() == run.fencingToken())
+                instance.record(new Follows(
+                        run.fencingToken(), runs.get(1).scheduledTime().toEpochMilli(), runs.get(1).outcome()));
+        }
+    }
+
+    /** Ignores the interrupt, as a read from a socket does. */
+    private static void hangOn(Instance instance) {
+        double seconds = instance.remaining(Cause.HANGING_CODE);
+        if (seconds > 0 && Thread.interrupted()) instance.sleep(seconds);
     }
 
     @Override
@@ -89,6 +116,10 @@ final class JobWorkload implements Workload {
             nextTriggerAt = history.now() + instance.random().nextDouble(30, 300);
             instance.call(
                     new Trigger(), () -> GroupWorkload.group(instance).jobs().trigger(NIGHTLY));
+            if (instance.random().nextInt(4) == 0)
+                instance.after(
+                        instance.random().nextDouble(15),
+                        () -> instance.call(new Cancel(), () -> GroupWorkload.group(instance).jobs().cancel(NIGHTLY)));
         }
     }
 

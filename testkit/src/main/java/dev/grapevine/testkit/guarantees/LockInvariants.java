@@ -33,7 +33,8 @@ final class LockInvariants {
             Cause.STUCK_PODS,
             Cause.SLOW_LISTENERS,
             Cause.THROWING_CODE,
-            Cause.ABANDONED_FUTURES);
+            Cause.ABANDONED_FUTURES,
+            Cause.UNREADY);
 
     static final List<Invariant> ALL = List.of(
             new Invariant("mutual-exclusion", LockInvariants::mutualExclusion),

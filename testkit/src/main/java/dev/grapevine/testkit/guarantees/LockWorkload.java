@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.coordination.DistributedLock;
 import dev.grapevine.coordination.Lease;
 import dev.grapevine.testkit.history.Call;
 import dev.grapevine.testkit.history.Disturbance.Cause;
@@ -37,10 +38,9 @@ final class LockWorkload implements Workload {
         if (!instance.pod().isParticipant()) return;
         if (instance.remaining(Cause.ABANDONED_FUTURES) > 0 && random.nextBoolean()) {
             // A stage that has timed out does not run, so nobody gets a lease that is granted later.
-            GroupWorkload.group(instance)
-                    .lock(QUICK)
-                    .acquire(RpcWorkload.seconds(QUICK_TIMEOUT))
-                    .thenAccept(Lease::release)
+            DistributedLock lock = GroupWorkload.group(instance).lock(QUICK);
+            Duration timeout = RpcWorkload.seconds(QUICK_TIMEOUT);
+            (random.nextBoolean() ? lock.acquire(timeout).thenAccept(Lease::release) : lock.withLock(timeout, lease -> {}))
                     .orTimeout(random.nextInt(1_000), TimeUnit.MICROSECONDS);
         } else if (random.nextInt(3) == 0) acquire(instance, QUICK, QUICK_TIMEOUT, 0.01);
         else if (random.nextBoolean())

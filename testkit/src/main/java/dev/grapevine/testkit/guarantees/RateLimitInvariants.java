@@ -21,12 +21,13 @@ final class RateLimitInvariants {
     /** Longer windows hold if all shorter ones do, up to the burst. */
     private static final double WINDOW = 120;
 
-    private static final double FAULT_WINDOW = 10;
+    private static final List<Double> FAULT_WINDOWS = List.of(2.0, 10.0, 30.0);
 
     static final List<Invariant> ALL = List.of(
             new Invariant("limit-holds", RateLimitInvariants::limitHolds),
             new Invariant("limiters-decide", RateLimitInvariants::limitersDecide),
             new Invariant("limit-degrades-gradually", RateLimitInvariants::limitDegradesGradually),
+            new Invariant("new-clients-pass", RateLimitInvariants::newClientsPass),
             new Invariant("debt-ends-in-a-period", RateLimitInvariants::debtEndsInAPeriod));
 
     private RateLimitInvariants() {}
@@ -36,11 +37,6 @@ final class RateLimitInvariants {
                 .filter(event ->
                         event.fact().limiter().equals(limiter) && event.fact().isAllowed())
                 .toList();
-    }
-
-    static boolean hasFallenBack(History history) {
-        return allowed(history, RateLimitWorkload.OPEN).stream()
-                .anyMatch(event -> event.fact().isFallback());
     }
 
     /** Each lease that ends may take the bucket with it, which then starts full. */
@@ -98,20 +94,27 @@ final class RateLimitInvariants {
     private static void limitDegradesGradually(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         List<Event<Decided>> allowed = allowed(history, RateLimitWorkload.OPEN);
-        for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE, Cause.PARTITION)) {
-            double from = fault.from();
-            if (allowed.isEmpty()
-                    || !history.isAlone(fault, FAULT_WINDOW)
-                    || !GroupWorkload.isAvailable(history, sessions, from, from)) continue;
-            long count = allowed.stream()
-                    .filter(event -> event.fact().since() >= from && event.at() <= from + FAULT_WINDOW)
-                    .count();
-            checks.require(
-                    count <= 2 * (BURST + RATE * FAULT_WINDOW),
-                    from,
-                    "limiter=open",
-                    () -> count + " requests pass a limit of 3 in 10 s");
-        }
+        for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE, Cause.PARTITION, Cause.ARBITER_OUTAGE))
+            for (double window : FAULT_WINDOWS) {
+                double from = fault.from();
+                if (allowed.isEmpty()
+                        || !history.isAlone(fault, window)
+                        || !GroupWorkload.isAvailable(history, sessions, from, from)) continue;
+                long count = allowed.stream()
+                        .filter(event -> event.fact().since() >= from && event.at() <= from + window)
+                        .count();
+                checks.require(
+                        count <= 2 * (BURST + RATE * window),
+                        from,
+                        "limiter=open",
+                        () -> count + " requests pass a limit of 3 per 10 s in " + window + " s");
+            }
+    }
+
+    private static void newClientsPass(History history, Checks checks) {
+        for (Event<Decided> event : history.events(Decided.class))
+            if (event.fact().limiter().equals(RateLimitWorkload.FRESH))
+                checks.require(event.fact().isAllowed(), event, () -> "the first request of a client is refused");
     }
 
     private static void debtEndsInAPeriod(History history, Checks checks) {

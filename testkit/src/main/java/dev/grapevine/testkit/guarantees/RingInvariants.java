@@ -36,7 +36,8 @@ final class RingInvariants {
             Cause.MISCONFIGURATION,
             Cause.SLOW_LISTENERS,
             Cause.THROWING_CODE,
-            Cause.ABANDONED_FUTURES);
+            Cause.ABANDONED_FUTURES,
+            Cause.UNREADY);
 
     static final List<Invariant> ALL = List.of(
             new Invariant("single-owner", (history, checks) -> neverOverlap(history, checks, RingWorkload.LEASED)),

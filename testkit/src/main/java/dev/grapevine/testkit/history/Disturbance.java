@@ -45,7 +45,9 @@ public final class Disturbance {
         /** Handlers and jobs throw exceptions. */
         THROWING_CODE,
         /** The application gives up on futures without cancelling them. */
-        ABANDONED_FUTURES
+        ABANDONED_FUTURES,
+        /** The application says that it is not ready. */
+        UNREADY
     }
 
     private final Cause cause;

@@ -136,13 +136,6 @@ class CheckerTest {
         assertThat(new Checker().cancelWhen(() -> true).run().passed()).isFalse();
     }
 
-    @Test
-    void aKnownFaultIsRecognizedByItsSituation() {
-        Report report = new Checker().replay("seed=1 members=2 locks abandoned-futures(20,20,1)");
-
-        assertThat(report.failures()).extracting(Failure::knownFault).containsExactly("abandoned-future-keeps-lock");
-    }
-
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -1,0 +1,119 @@
+package dev.grapevine.coordination;
+
+import static dev.grapevine.coordination.Groups.group;
+import static dev.grapevine.coordination.Groups.start;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.RejectedException;
+import dev.grapevine.RingOptions;
+import dev.grapevine.testkit.GrapevineTest;
+import dev.grapevine.testkit.SimulatedCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Rate limits while members are away, and without a quorum. */
+@SuppressWarnings("FutureReturnValueIgnored") // a decision never fails
+class LimiterFallbackTest {
+    private static final RateLimit LIMIT = RateLimit.of(2, ofHours(1));
+    private static final int KEYS = 12;
+
+    /** Every member that runs asks for each key and for a new one, and all new ones must pass. Returns the passes by key. */
+    private static int[] flood(SimulatedCluster cluster, List<RateLimiter> limiters, int seconds) {
+        int[] passed = new int[KEYS];
+        List<CompletableFuture<RateLimiter.Decision>> ofOthers = new ArrayList<>();
+        for (int step = 0; step < 4 * seconds; step++) {
+            for (RateLimiter limiter : limiters) {
+                IntStream.range(0, KEYS).forEach(key -> limiter.tryAcquire("k" + key)
+                        .thenAccept(decision -> passed[key] += decision.isAllowed() ? 1 : 0));
+                ofOthers.add(limiter.tryAcquire("user-" + cluster.random().nextLong()));
+            }
+            cluster.runFor(ofMillis(250));
+        }
+        assertThat(ofOthers).allMatch(decision -> decision.join().isAllowed());
+        return passed;
+    }
+
+    private static List<RateLimiter> limiters(SimulatedCluster cluster, int from, int to) {
+        return IntStream.range(from, to)
+                .mapToObj(index -> group(cluster, index).rateLimiter("r", LIMIT))
+                .toList();
+    }
+
+    /** With seven members, a share of one request each would be too much. */
+    @ParameterizedTest
+    @ValueSource(strings = {"crash", "pause", "partition"})
+    @Tag("slow")
+    void throughOneFaultAtMostTwiceTheLimitPasses(String fault) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(7, 1)) {
+            start(cluster);
+            List<RateLimiter> limiters = limiters(cluster, fault.equals("partition") ? 0 : 1, 7);
+            for (int i = 0; i < 2 * KEYS; i++) limiters.getLast().tryAcquire("k" + i % KEYS).join(); // none is refused
+
+            switch (fault) {
+                case "crash" -> cluster.powerOff(0);
+                case "pause" -> {
+                    cluster.pause(0);
+                    cluster.after(ofSeconds(2), () -> cluster.resume(0));
+                }
+                default -> cluster.partition(0);
+            }
+
+            assertThat(IntStream.of(flood(cluster, limiters, 15))).allMatch(passed -> passed <= 2).contains(2);
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aClientThatWasRefusedStaysRefusedWhenItsBucketIsLost(SimulatedCluster cluster) {
+        start(cluster);
+        List<RateLimiter> limiters = limiters(cluster, 1, 3);
+        assertThat(flood(cluster, limiters, 1)).containsOnly(2);
+
+        cluster.powerOff(0);
+
+        assertThat(flood(cluster, limiters, 8)).containsOnly(0);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void limitsHoldInAGroupThatLacksItsQuorumAndInOneThatNeedsNone(SimulatedCluster cluster) {
+        for (RingOptions options : List.of(RingOptions.exclusive(9), RingOptions.DEFAULT)) {
+            List<Coordination> groups = cluster.nodes().stream()
+                    .map(node -> Coordination.open(node, "g" + options.isExclusive(), options))
+                    .toList();
+            cluster.runFor(ofSeconds(3));
+            List<RateLimiter> limiters = groups.stream().map(group -> group.rateLimiter("r", LIMIT)).toList();
+
+            assertThat(flood(cluster, limiters, 1)).containsOnly(2);
+            assertThat(limiters.getFirst().tryAcquire("k0").join().isFallback()).isEqualTo(options.isExclusive());
+        }
+        Coordination onlyLimits = Coordination.open(cluster.node(0), "gfalse", RingOptions.DEFAULT);
+        assertThatThrownBy(() -> onlyLimits.lock("l")).hasMessageContaining("RingOptions.exclusive");
+        assertThatThrownBy(() -> onlyLimits.rateLimiter("r", LIMIT.failClosed())).isInstanceOf(RejectedException.class);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aChangedLimitLeavesNoDebtBeyondOnePeriod(SimulatedCluster cluster) {
+        start(cluster);
+        RateLimiter daily = group(cluster, 0).rateLimiter("r", RateLimit.of(5_000, ofHours(24)));
+        RateLimiter raised = group(cluster, 1).rateLimiter("r", RateLimit.of(10, ofSeconds(10)));
+        for (String key : List.of("impatient", "patient")) daily.tryAcquire(key, 5_000).join();
+
+        Duration wait = raised.tryAcquire("impatient").join().retryAfter();
+        assertThat(wait).isBetween(ofSeconds(9), ofSeconds(10));
+        cluster.runFor(ofSeconds(10));
+
+        for (String key : List.of("impatient", "patient")) {
+            assertThat(raised.tryAcquire(key, 10).join().isAllowed()).isTrue();
+            assertThat(raised.tryAcquire(key).join().isAllowed()).isFalse();
+        }
+    }
+}
