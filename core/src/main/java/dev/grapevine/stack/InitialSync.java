@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>At a cold start nobody is in sync. A node then needs the data of every live member, and no sign of an older
  * cluster: no seed is still awaited, nobody knows of an in-sync member that may return, and most members have responded.
  * A newcomer that ran beside an in-sync member may have completed its own sync since it last responded, so it counts as
- * such a sign until it responds again.
+ * such a sign until it responds again. The responses must be newer than the last sign.
  */
 public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private static final int REQUIRED_RESPONSES = 3;
@@ -70,6 +70,7 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
     private final Set<Address> asked = new LinkedHashSet<>(); // in the current poll interval
     private Set<Address> unanswered = Set.of(); // in the previous one; never iterated
     private boolean isInSync;
+    private boolean hasSign; // of an older cluster, when all live members had last responded
     private long ownZoneUntilNanos = Long.MAX_VALUE;
     private long nextCheckNanos = Long.MAX_VALUE;
     private long lastPollNanos = Long.MIN_VALUE / 2;
@@ -187,13 +188,13 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         Member member = change.member();
         if (before == null || member.isLive() && member.generation() == before.generation()) return;
         if (before.isLive() && !isInSync) round++;
+        // A member that never responded may have been in sync, and have passed on its data since the others did.
         if (before.isLive() && lacksInSyncPeer() && !hasResponded(before.address())) askAgain(context);
         for (Wait wait : waits) wait.targets.remove(before.address()); // what only it had may be lost
         asked.remove(before.address());
         if (before.isLive() && !inSyncMembers.isEmpty()) addPossiblyInSync(before);
     }
 
-    /** A member that never responded may have been in sync, and have passed on its data since the others did. */
     private void askAgain(ProtocolContext context) {
         for (Wait wait : waits) {
             asked.removeAll(wait.targets.keySet());
@@ -416,7 +417,18 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
         if (wait.targets.size() < context.liveMembers() - 1) return false;
         MemberSnapshot snapshot = context.freshSnapshot();
         if (!wait.targets.keySet().containsAll(snapshot.livePeers())) return false;
-        return isInSync || signOfOlderCluster(wait, context) == null;
+        return isInSync || confirmsColdStart(wait, context);
+    }
+
+    /** While this node heeded a sign of an older cluster, the others may have synced from that. So it asks them once more. */
+    private boolean confirmsColdStart(Wait wait, ProtocolContext context) {
+        boolean hadSign = hasSign;
+        hasSign = signOfOlderCluster(wait, context) != null;
+        if (hadSign && !hasSign) {
+            round++;
+            askAgain(context);
+        }
+        return !hadSign && !hasSign;
     }
 
     /** Describes why this may not be a cold start although no live member is in sync; null if nothing suggests it. */

@@ -68,6 +68,29 @@ class InitialSyncTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    void aColdStartDoesNotRestOnResponsesFromBeforeTheWaitForASeed(SimulatedCluster cluster) {
+        cluster.node(0).initialSync().join();
+        cluster.node(0).state().lwwMap("config", Codec.STRING).put("mode", "blue").join();
+        Grapevine waiting = cluster.add();
+        Grapevine lucky = cluster.add();
+        Fault fromSeed = cluster.partition(0);
+        waiting.join(lucky.address().toString());
+        CompletableFuture<Void> synced = waiting.initialSync(Duration.ofMinutes(5));
+        cluster.runFor(Duration.ofSeconds(18));
+
+        Fault fromAll = cluster.partition(1);
+        fromSeed.heal();
+        lucky.join(cluster.node(0).address().toString());
+        cluster.runFor(Duration.ofSeconds(5));
+        assertThat(lucky.state().lwwMap("config", Codec.STRING).get("mode")).isPresent();
+        assertThat(synced).as("its seed has been silent for 20 s").isNotDone();
+
+        fromAll.heal();
+        cluster.await(synced);
+        assertThat(waiting.state().lwwMap("config", Codec.STRING).get("mode")).contains("blue");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
     void initialSyncDuringStartupWaitsForTheSeeds(SimulatedCluster cluster) {
         cluster.node(0)
                 .state()

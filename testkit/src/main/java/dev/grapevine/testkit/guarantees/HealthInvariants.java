@@ -83,7 +83,7 @@ final class HealthInvariants {
                     if (Quorums.participants(history, at).stream()
                             .anyMatch(instance -> instance.wasAwake(at - DETECTION, at + lag(at - gap.from()))))
                         checks.require(
-                                isReported(history, Set.of(Feature.RINGS, Feature.COORDINATION), at),
+                                isReported(history, Set.of(Feature.RINGS, Feature.ARBITER, Feature.COORDINATION), at),
                                 at,
                                 key.resource(),
                                 () -> key.resource() + " has had no owner for 30 s, and nobody reports that");
