@@ -2,71 +2,102 @@ package dev.grapevine.caffeine;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeState;
 import dev.grapevine.ReplicationResult;
 import dev.grapevine.Subscription;
 import dev.grapevine.WriteResult;
+import dev.grapevine.caffeine.Doubt.Cause;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
-import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Knows which members have a cache, from their node state, and clears it when one of them may have evicted unheard. A
- * member that is failed or gone may run on behind a partition, so the cache is cleared again at doubling intervals until
- * that member is back. Thread-safe.
+ * Knows which members have a cache, from their node state, and what it means to lose one. The evictions that it had not
+ * sent by then are covered by one clear. If it has {@linkplain Crashes crashed}, that is all. Otherwise it may run on
+ * behind a partition, which is a {@link Doubt} under which entries expire. Thread-safe.
  */
 final class CachePeers implements AutoCloseable {
     /** The key in node state of {@link ClusterCache#announceApplication}. */
     static final String APPLICATION = "grapevine.cache";
 
-    private static final Duration FIRST_INTERVAL = Duration.ofSeconds(30);
-    private static final Duration MAX_INTERVAL_WHILE_FAILED = Duration.ofMinutes(8);
+    private static final int TICKS_TO_TERMINATE = 15; // 30 s, the usual grace period of a process that is told to stop
+    private static final int TICKS_PER_HEALTH_CHECK = 5;
+    private static final int MAX_REMOVED = 100;
 
     private final Grapevine node;
     private final NodeState<String> state;
     private final String key;
-    private final Runnable clear;
-    private final Runnable clearOthers;
+    private final String removedKey; // in the node state while this node doubts a removed member
+    private final StaggeredClear clear;
+    private final GradualExpiry expiry;
     private final List<Subscription> subscriptions;
+    private volatile boolean lacksHalf;
 
-    // Changed under this lock. Node state is dropped with its member, maybe before the listener hears of that.
-    private final Set<String> peers = ConcurrentHashMap.newKeySet();
-    private final Set<String> unconfirmed =
-            new HashSet<>(); // silent since this cache was opened; so may theirs have been
-    private final Set<String> failed = ConcurrentHashMap.newKeySet();
-    private boolean isAnyGone;
-    private boolean isClosed;
-    private Subscription timer = () -> {};
+    // Guarded by this lock. Node state is dropped with its member, maybe before the listener hears of that.
+    private final Crashes crashes;
+    private final Set<String> peers = new HashSet<>();
+    private final Set<String> unconfirmed = new HashSet<>(); // silent since this cache was opened, and may have it too
+    private final Set<String> failed = new HashSet<>(); // and cleared for
+    private final SequencedMap<String, Long> removed = new LinkedHashMap<>(); // with the tick that ends the doubt
+    private final Set<String> reporters = new HashSet<>(); // the others that have the removedKey
+    private Set<Doubt> doubts = Set.of();
+    private boolean isCutOff;
+    private boolean isReporting;
+    private long ticks;
 
-    /**
-     * @param key in the node state of each member that has the cache
-     * @param clearOthers also reaches the members that started too late to know of one that is gone
-     */
-    CachePeers(Grapevine node, String key, Runnable clear, Runnable clearOthers) {
-        this.clearOthers = clearOthers;
+    /** @param key in the node state of each member that has the cache */
+    CachePeers(Grapevine node, String key, StaggeredClear clear, GradualExpiry expiry) {
         this.node = node;
         this.state = node.state().nodeState(Codec.STRING);
         this.key = key;
+        this.removedKey = "grapevine.removed." + key;
         this.clear = clear;
+        this.expiry = expiry;
+        this.crashes = new Crashes(node);
         subscriptions = List.of(
                 node.onMember(this::onMember),
                 state.onKeyChange(key, this::onAnnounced),
-                state.onKeyChange(APPLICATION, this::onAnnounced));
+                state.onKeyChange(APPLICATION, this::onAnnounced),
+                state.onKeyChange(Crashes.KEY, this::onCrashReport),
+                state.onKeyChange(removedKey, this::onRemovalReport),
+                node.every(GradualExpiry.TICK, this::tick));
         synchronized (this) {
             for (Member member : node.members()) {
                 if (member.isLive()) unconfirmed.add(member.name());
+                if (state.get(member.name(), removedKey).isPresent()) reporters.add(member.name());
                 lookUp(member);
             }
+            isReporting = reporters.remove(node.name());
         }
         state.put(key, state.get(node.name(), key).orElse(""))
                 .thenCompose(WriteResult::replicatedToAll)
                 .thenAccept(this::onConfirmed);
+    }
+
+    /** Returns whether half of the members that may have this cache, or more, are silent. Does not block. */
+    boolean lacksHalf() {
+        return lacksHalf;
+    }
+
+    /** Clears the cache, unless the loss of this member has done that already. */
+    synchronized void onMissedEvictions(String member) {
+        if (!failed.contains(member) && !removed.containsKey(member)) clear("some from " + member + " have not arrived");
+    }
+
+    synchronized void clear(String reason) {
+        clear.request(
+                reason,
+                peers.stream()
+                        .filter(peer -> !failed.contains(peer) && !peer.equals(node.name()))
+                        .toList());
     }
 
     private synchronized void onConfirmed(ReplicationResult result) {
@@ -79,70 +110,132 @@ final class CachePeers implements AutoCloseable {
         if (change.owner().equals(node.name())) node.members().forEach(this::lookUp);
         else if (owner.isPresent()) lookUp(owner.get());
         else if (change.key().equals(key) && !peers.contains(change.owner()))
-            clear.run(); // this listener was too slow to see how it ended
+            onMissedEvictions(change.owner()); // this listener was too slow to see how it ended
+    }
+
+    private synchronized void onCrashReport(NodeState.Change<String> change) {
+        if (change.value() == null) return;
+        crashes.onReport(change.value());
+        updateDoubts();
+    }
+
+    private synchronized void onRemovalReport(NodeState.Change<String> change) {
+        if (change.value() == null) reporters.remove(change.owner());
+        else if (!change.owner().equals(node.name())) reporters.add(change.owner());
     }
 
     private void lookUp(Member member) {
         String name = member.name();
         Optional<String> application = state.get(name, APPLICATION);
         boolean hasCache = state.get(name, key).isPresent()
-                || application.isPresent() && application.equals(state.get(node.name(), APPLICATION));
-        if (!hasCache || member.status() == Status.LEFT) return;
-        if (peers.add(name) && member.status() == Status.FAILED && failed.add(name)) clearRepeatedly(FIRST_INTERVAL);
+                || (application.isPresent() && application.equals(state.get(node.name(), APPLICATION)));
+        if (hasCache && member.status() != Status.LEFT && peers.add(name) && member.status() == Status.FAILED)
+            onFailed(name);
     }
 
     private synchronized void onMember(MemberChanged change) {
-        String name = change.member().name();
-        lookUp(change.member());
-        if (!peers.contains(name) && !unconfirmed.contains(name) && !failed.contains(name)) return;
+        Member member = change.member();
+        String name = member.name();
+        boolean hadCrashed = crashes.contains(name);
+        if (change.kind() == Kind.REAPED) crashes.forget(name);
+        else crashes.onStatus(member, change.evidence());
+        if (change.kind() != Kind.REAPED) lookUp(member);
+        boolean wasRemoved = member.isLive() && removed.remove(name) != null;
+        if (!peers.contains(name) && !unconfirmed.contains(name) && !failed.contains(name) && !wasRemoved) return;
         switch (change.kind()) {
-            case FAILED -> {
-                if (failed.add(name)) clearRepeatedly(FIRST_INTERVAL);
-            }
-            case RESTARTED, RETURNED -> {
-                if (failed.remove(name) || !followsLeave(change)) clear.run();
-                if (failed.isEmpty() && !isAnyGone) timer.close();
-            }
-            case LEFT, REAPED -> {
-                peers.remove(name);
-                unconfirmed.remove(name);
-                boolean isGraceful = change.evidence().source().equals(name);
-                if (!failed.remove(name) && isGraceful) return; // it has handed its evictions over
-                isAnyGone = true;
-                clearRepeatedly(FIRST_INTERVAL);
-            }
-            case JOINED, UPDATED, SUSPECTED, REFUTED -> {}
+            case FAILED -> onFailed(name);
+            case RESTARTED, RETURNED -> onBack(change, wasRemoved);
+            case LEFT, REAPED -> onGone(change, hadCrashed);
+            case JOINED, UPDATED, SUSPECTED, REFUTED -> failed.remove(name); // a slow listener may skip its return
         }
+        updateDoubts();
     }
 
-    /** Returns whether half of the members with this cache, or more, have failed. Does not block. */
-    boolean isCutOff() {
-        long down = failed.stream().filter(peers::contains).count();
-        return down > 0 && 2 * down >= peers.size();
+    private void onFailed(String name) {
+        if (failed.add(name)) clear(name + (crashes.contains(name) ? " has crashed" : " has failed"));
     }
 
-    private static boolean followsLeave(MemberChanged change) {
+    private void onBack(MemberChanged change, boolean wasRemoved) {
+        String name = change.member().name();
         Member before = change.before();
-        return before != null
-                && before.status() == Status.LEFT
-                && before.generation() != change.member().generation();
+        boolean isCleared = failed.remove(name) || wasRemoved;
+        updateDoubts(); // first, since a clear makes the last pass of the expiry needless
+        if (before == null || before.generation() == change.member().generation()) clear(name + " is back");
+        else if (!isCleared && before.status() != Status.LEFT) clear(name + " has restarted");
     }
 
-    private synchronized void clearRepeatedly(Duration interval) {
-        timer.close();
-        if (isClosed) return;
-        clear.run();
-        if (isAnyGone && !interval.equals(FIRST_INTERVAL)) clearOthers.run();
-        boolean doubles = failed.isEmpty() || interval.compareTo(MAX_INTERVAL_WHILE_FAILED) < 0;
-        timer = node.every(interval, () -> clearRepeatedly(doubles ? interval.multipliedBy(2) : interval));
+    private void onGone(MemberChanged change, boolean hadCrashed) {
+        String name = change.member().name();
+        String source = change.evidence().source();
+        peers.remove(name);
+        unconfirmed.remove(name);
+        boolean isCleared = failed.remove(name);
+        if (hadCrashed || source.equals(name)) return; // one that leaves hands its evictions over
+        if (!isCleared) clear(name + " was removed");
+        // An operator or a successor at its address says that it has ended. Otherwise that is only presumed.
+        boolean isCertain = change.kind() == Kind.LEFT && !source.isEmpty();
+        removed.put(name, isCertain ? ticks + TICKS_TO_TERMINATE : Long.MAX_VALUE);
+        if (removed.size() > MAX_REMOVED) removed.pollFirstEntry();
+    }
+
+    private void tick() {
+        long tick;
+        synchronized (this) {
+            tick = ++ticks;
+            if (tick == 1) crashes.catchUp();
+        }
+        NodeHealth health = tick % TICKS_PER_HEALTH_CHECK == 0 ? node.health() : null;
+        synchronized (this) {
+            removed.values().removeIf(end -> end < tick);
+            if (health != null)
+                isCutOff = health.has(NodeHealth.Kind.NOT_JOINED)
+                        || health.has(NodeHealth.Kind.NAME_CONFLICT)
+                        || (health.has(NodeHealth.Kind.ISOLATED) && mayHavePeers());
+            updateDoubts();
+        }
+        expiry.tick();
+    }
+
+    private boolean mayHavePeers() {
+        return !removed.isEmpty() || peers.stream().anyMatch(peer -> !peer.equals(node.name()) && !crashes.contains(peer));
+    }
+
+    private void updateDoubts() {
+        Set<Doubt> current = new HashSet<>();
+        int crashed = 0;
+        int silent = 0;
+        for (String name : failed) {
+            int weight = peers.contains(name) ? 1 : 0;
+            if (crashes.contains(name)) crashed += weight;
+            else {
+                silent += weight;
+                current.add(new Doubt(Cause.SILENT, name));
+            }
+        }
+        lacksHalf = silent > 0 && 2 * silent >= peers.size() - crashed;
+        for (String name : removed.keySet()) current.add(new Doubt(Cause.REMOVED, name));
+        if (!failed.containsAll(reporters)) current.add(new Doubt(Cause.REPORTED, node.name()));
+        if (isCutOff) current.add(new Doubt(Cause.CUT_OFF, node.name()));
+        // A node that was cut off learns from the topic what it has missed.
+        if (doubts.stream()
+                .anyMatch(doubt -> !current.contains(doubt)
+                        && doubt.cause() != Cause.CUT_OFF
+                        && !crashes.contains(doubt.member()))) expiry.expireAll();
+        doubts = current;
+        expiry.setDoubts(current);
+        if (isReporting == removed.isEmpty()) {
+            isReporting = !isReporting;
+            if (isReporting) state.put(removedKey, "");
+            else state.remove(removedKey);
+        }
     }
 
     @Override
     public void close() {
         subscriptions.forEach(Subscription::close);
+        clear.close();
         synchronized (this) {
-            isClosed = true;
-            timer.close();
+            if (isReporting) state.remove(removedKey);
         }
     }
 }

@@ -31,8 +31,9 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>A load that races with an eviction leaves no stale entry. The cache is cleared whenever evictions may have been
- * missed: after a {@linkplain Topic#onLost loss}, when a member that has this cache fails, and when a partition heals. During a partition it
- * serves what it has, so give it an expiry if staleness must be bounded.
+ * missed: after a {@linkplain Topic#onLost loss}, once when a member that has this cache fails, and when a partition heals.
+ * While such a member may run on unheard, or this node is cut off, entries expire early: within 8 minutes, unless the
+ * member has been removed. Give the cache an expiry of its own for a tighter bound.
  *
  * <p>Keys of the types {@code String}, {@code Long}, {@code Integer} and {@code UUID} are evicted in constant time. Other
  * numbers, enums, {@code java.time} values, and lists and records of all these cost each member a scan of its keys.
@@ -69,7 +70,7 @@ public final class ClusterCache<K, V> implements AutoCloseable {
         this.meters = node.meters();
         this.cache = Objects.requireNonNull(cache, "cache must not be null");
         this.describeKey = Objects.requireNonNull(describeKey, "describeKey must not be null");
-        this.channel = new EvictionChannel(node, name, this::onRemoteEviction);
+        this.channel = new EvictionChannel(node, name, cache, clock, this::onRemoteEviction);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.grapevine.caffeine;
 
+import com.github.benmanes.caffeine.cache.Cache;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
@@ -33,20 +34,25 @@ final class EvictionChannel implements AutoCloseable {
     private final AtomicBoolean hasUnsent = new AtomicBoolean();
 
     /** @param evict gets the {@linkplain KeyIds ID} of each key that another member evicts; {@link KeyIds#ANY} for all */
-    EvictionChannel(Grapevine node, String cacheName, Consumer<String> evict) {
+    EvictionChannel(Grapevine node, String cacheName, Cache<?, ?> cache, EvictionClock clock, Consumer<String> evict) {
         this.node = node;
         this.topic = node.topic("grapevine.cache." + cacheName, Codec.STRING);
         this.evict = evict;
+        GradualExpiry expiry = new GradualExpiry(node.name(), cacheName, cache, clock);
+        StaggeredClear clear = new StaggeredClear(node, cacheName, cache, () -> {
+            expiry.onClear();
+            evict.accept(KeyIds.ANY);
+        });
+        this.peers = new CachePeers(node, topic.name(), clear, expiry);
         this.subscriptions = List.of(
                 topic.onMessage(this::onMessage),
-                topic.onLost(loss -> evict.accept(KeyIds.ANY)),
+                topic.onLost(this::onLost),
                 node.onMember(this::onMember),
                 node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted));
-        this.peers = new CachePeers(node, topic.name(), () -> evict.accept(KeyIds.ANY), () -> publish(KeyIds.ANY));
         this.healthCheck = node.onHealthCheck(new NodeHealth.Check() {
             @Override
             public List<NodeHealth.Reason> reasons() {
-                if (!hasUnsent.get() && !peers.isCutOff()) return List.of();
+                if (!hasUnsent.get() && !peers.lacksHalf()) return List.of();
                 String cause = hasUnsent.get()
                         ? "the node has rejected an eviction, so other members"
                         : "half of the members that have it are unreachable, so this one";
@@ -89,13 +95,19 @@ final class EvictionChannel implements AutoCloseable {
         evict.accept(text.length() > sender.length() ? text.substring(sender.length()) : KeyIds.ANY);
     }
 
+    private void onLost(Topic.Loss loss) {
+        switch (loss) {
+            case Topic.Loss.Range range -> peers.onMissedEvictions(range.origin());
+            case Topic.Loss.Unknown() -> peers.clear("messages were lost");
+        }
+    }
+
     private void onHasEvicted(NodeState.Change<String> change) {
         if (!HAS_EVICTED.equals(change.value()) || change.owner().equals(node.name())) return;
-        if (!heardFromStart.remove(change.owner())) evict.accept(KeyIds.ANY);
+        if (!heardFromStart.remove(change.owner())) peers.onMissedEvictions(change.owner());
     }
 
     private void onMember(MemberChanged change) {
-
         if (!change.member().isLive()) heardFromStart.remove(change.member().name());
     }
 

@@ -198,7 +198,7 @@ class ClusterCacheTest {
         partition.heal();
         if (end == End.RESTARTS_IN_PLACE) cluster.start(2);
         if (end == End.IS_REMOVED) cluster.node(0).forceLeave(name);
-        cluster.runFor(Duration.ofSeconds(end == End.STAYS_FAILED || end == End.WAS_REMOVED_BEFORE ? 30 : 5));
+        cluster.runFor(Duration.ofSeconds(30)); // its failure has cleared the caches once, so the entry has to expire
         assertThat(cached("k")).containsOnlyNulls();
     }
 

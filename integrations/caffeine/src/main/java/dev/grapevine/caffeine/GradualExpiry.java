@@ -1,0 +1,88 @@
+package dev.grapevine.caffeine;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import java.time.Duration;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds the age of a cache's entries while it may miss evictions. It drops a fifteenth of the keys at a time, other ones
+ * on each member, so that the source of the data sees no burst. The first two passes over all keys take 30 s each, and
+ * each further one twice as long as the last. Thread-safe.
+ */
+final class GradualExpiry {
+    /** How often {@link #tick} must be called. */
+    static final Duration TICK = Duration.ofSeconds(2);
+
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterCache.class);
+    private static final int PARTS = 15;
+    private static final int MAX_TICKS_PER_PART = 16; // a pass in 8 minutes
+
+    private final String name;
+    private final Cache<?, ?> cache;
+    private final EvictionClock clock;
+    private final int salt;
+
+    private Set<Doubt> doubts = Set.of();
+    private boolean isLogged;
+    private int partsOwed; // for doubts that have ended
+    private int part; // never reset, so that frequent changes starve no key
+    private int partsSinceChange;
+    private int ticksPerPart = 1;
+    private int ticks;
+
+    GradualExpiry(String member, String name, Cache<?, ?> cache, EvictionClock clock) {
+        this.salt = member.hashCode();
+        this.name = name;
+        this.cache = cache;
+        this.clock = clock;
+    }
+
+    synchronized void setDoubts(Set<Doubt> current) {
+        if (current.equals(doubts)) return;
+        doubts = Set.copyOf(current);
+        partsSinceChange = 0;
+        ticksPerPart = 1;
+    }
+
+    /** Drops each entry, and each load that is under way, once more within 30 s. Call it when the doubts change. */
+    synchronized void expireAll() {
+        clock.clear();
+        partsOwed = PARTS;
+    }
+
+    /** Call it before the cache is cleared. */
+    synchronized void onClear() {
+        partsOwed = 0;
+    }
+
+    void tick() {
+        int due = nextPart();
+        if (due >= 0) cache.asMap().keySet().removeIf(key -> partOf(key) == due);
+    }
+
+    /** Returns -1 if none is due. */
+    private synchronized int nextPart() {
+        if (isLogged == doubts.isEmpty()) {
+            isLogged = !isLogged;
+            if (isLogged)
+                LOG.warn(
+                        "cache {}: entries expire early, since evictions may be missed: {}",
+                        name,
+                        doubts.iterator().next());
+            else LOG.info("cache {}: evictions are no longer in doubt", name);
+        }
+        if ((doubts.isEmpty() && partsOwed == 0) || ++ticks < ticksPerPart) return -1;
+        ticks = 0;
+        if (partsOwed > 0) partsOwed--;
+        boolean endsPass = ++partsSinceChange % PARTS == 0 && partsSinceChange > PARTS;
+        if (endsPass && (ticksPerPart < MAX_TICKS_PER_PART || doubts.stream().allMatch(Doubt::fades))) ticksPerPart *= 2;
+        part = (part + 1) % PARTS;
+        return part;
+    }
+
+    private int partOf(Object key) {
+        return (int) ((((long) key.hashCode() + salt) * 0x9E3779B97F4A7C15L >>> 32) * PARTS >>> 32);
+    }
+}
