@@ -49,7 +49,8 @@ final class CachePeers implements AutoCloseable {
     private final SequencedMap<String, Long> removed = new LinkedHashMap<>(); // with the tick that ends the doubt
     private final Set<String> reporters = new HashSet<>(); // the others that have the removedKey
     private Set<Doubt> doubts = Set.of();
-    private boolean isCutOff;
+    private boolean isOutside;
+    private boolean isIsolated;
     private boolean isReporting;
     private long ticks;
 
@@ -179,21 +180,24 @@ final class CachePeers implements AutoCloseable {
     }
 
     private void tick() {
-        long tick;
+        boolean checksHealth;
         synchronized (this) {
-            tick = ++ticks;
-            if (tick == 1) crashes.catchUp();
+            if (++ticks == 1) crashes.catchUp();
+            checksHealth = ticks == 1 || isOutside || ticks % TICKS_PER_HEALTH_CHECK == 0;
         }
-        NodeHealth health = tick % TICKS_PER_HEALTH_CHECK == 0 ? node.health() : null;
+        if (checksHealth) onHealth(node.health()); // which calls the checks of other features, so not under this lock
         synchronized (this) {
-            removed.values().removeIf(end -> end < tick);
-            if (health != null)
-                isCutOff = health.has(NodeHealth.Kind.NOT_JOINED)
-                        || health.has(NodeHealth.Kind.NAME_CONFLICT)
-                        || (health.has(NodeHealth.Kind.ISOLATED) && mayHavePeers());
+            removed.values().removeIf(end -> end < ticks);
             updateDoubts();
         }
         expiry.tick();
+    }
+
+    private synchronized void onHealth(NodeHealth health) {
+        boolean wasOutside = isOutside;
+        isOutside = health.has(NodeHealth.Kind.NOT_JOINED) || health.has(NodeHealth.Kind.NAME_CONFLICT);
+        isIsolated = health.has(NodeHealth.Kind.ISOLATED) && mayHavePeers();
+        if (wasOutside && !isOutside) clear("this node has joined late"); // maybe after one that evicted has died
     }
 
     private boolean mayHavePeers() {
@@ -215,8 +219,8 @@ final class CachePeers implements AutoCloseable {
         lacksHalf = silent > 0 && 2 * silent >= peers.size() - crashed;
         for (String name : removed.keySet()) current.add(new Doubt(Cause.REMOVED, name));
         if (!failed.containsAll(reporters)) current.add(new Doubt(Cause.REPORTED, node.name()));
-        if (isCutOff) current.add(new Doubt(Cause.CUT_OFF, node.name()));
-        // A node that was cut off learns from the topic what it has missed.
+        if (isOutside || isIsolated) current.add(new Doubt(Cause.CUT_OFF, node.name()));
+        // A node that was cut off clears its cache when it is back, or gets the evictions from the topic.
         if (doubts.stream()
                 .anyMatch(doubt -> !current.contains(doubt)
                         && doubt.cause() != Cause.CUT_OFF

@@ -280,6 +280,21 @@ class LostMemberTest {
     }
 
     @Test
+    void aLateJoinerDropsWhatAMemberThatItNeverMetHasEvicted() {
+        cluster.node(2).close();
+        Fault partition = cluster.partition(2);
+        cluster.start(2);
+        cluster.runFor(ofSeconds(5));
+        fill(cache(2));
+        cache(1).invalidate(1);
+        cluster.node(1).close();
+        cluster.runFor(ofSeconds(1));
+        partition.heal();
+        cluster.awaitJoined();
+        cluster.eventually("a clear", ofSeconds(6), () -> size(cache(2)) == 0);
+    }
+
+    @Test
     void theEvictionsOfASuccessorThatJoinsLateAreNotLost() {
         cache(2).invalidate(-1);
         cluster.runFor(ofSeconds(1));
