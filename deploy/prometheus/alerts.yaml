@@ -2,11 +2,11 @@
 groups:
   - name: grapevine-health
     rules:
-      # A node reports a single loss for only 40 s, which would be over before an alert fires.
+      # A node reports a single loss for only 40 s, and a failed job until its next success, which would be over before an alert fires.
       - record: reason:grapevine_unhealthy:recent
         expr: >
           grapevine_unhealthy > 0
-          or max_over_time(grapevine_unhealthy{reason=~"messages_lost|state_set_aside|decoding_failed|listener_stalled|operation_failing"}[2m]) > 0
+          or max_over_time(grapevine_unhealthy{reason=~"messages_lost|state_set_aside|decoding_failed|listener_stalled|operation_failing|job_failing"}[2m]) > 0
 
       - alert: GrapevineNodeUnhealthy
         expr: reason:grapevine_unhealthy:recent{feature="node"}
@@ -79,8 +79,15 @@ groups:
         annotations: *reason
 
       - alert: GrapevineCoordinationUnhealthy
-        expr: reason:grapevine_unhealthy:recent{feature="coordination"}
+        expr: reason:grapevine_unhealthy:recent{feature="coordination", reason!="definitions_differ"}
         for: 1m
+        labels: {severity: warning}
+        annotations: *reason
+
+      # Members differ during every rollout that changes a job or a limit.
+      - alert: GrapevineCoordinationUnhealthy
+        expr: reason:grapevine_unhealthy:recent{feature="coordination", reason="definitions_differ"}
+        for: 15m
         labels: {severity: warning}
         annotations: *reason
 

@@ -31,6 +31,7 @@ import java.util.function.Consumer;
  * for running jobs and 3 s for held locks, and hands the token buckets on. Thread-safe.
  */
 public final class Coordination {
+    private static final String LIMITS_PREFIX = "grapevine/limits/";
     private static final int MAX_NAME_BYTES = 63;
     private static final Duration LOCK_GRACE = Duration.ofSeconds(3);
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(2);
@@ -55,13 +56,14 @@ public final class Coordination {
      *
      * @param name 1 to 63 bytes of UTF-8
      * @param options of the group's ring, which is called {@code grapevine/group/NAME}. Its lease time decides how long a crash holds things up. A group
-     *     with {@link RingOptions#DEFAULT} needs no quorum and no arbiter, and has only rate limiters that fail open
+     *     with {@link RingOptions#DEFAULT} needs no quorum and no arbiter, and has only rate limiters that fail open.
+     *     It is another group than the exclusive one of that name
      * @throws IllegalArgumentException if the name is invalid
      * @throws RejectedException if the group is open with other options, or the node cannot open the ring
      */
     public static Coordination open(Grapevine node, String name, RingOptions options) {
         Wire.checkName("group name", name, MAX_NAME_BYTES);
-        Ring ring = node.ring(GroupView.RING_PREFIX + name, options);
+        Ring ring = node.ring((options.isExclusive() ? GroupView.RING_PREFIX : LIMITS_PREFIX) + name, options);
         return ((GroupExtension) ExtensionHost.of(node)
                         .attach(ring.name(), () -> new Coordination(node, name, ring).asExtension()))
                 .group();

@@ -39,7 +39,7 @@ record CoordinationProperties(
      * @param permits how many requests a key may make in each period; must be set
      * @param period the time in which that many permits return, evenly spread; a number without a unit is seconds
      * @param burst how many permits a key can save up; defaults to permits
-     * @param failOpen whether a request is allowed if the group gives no decision
+     * @param failOpen whether other instances decide if a key's owner does not, which may pass twice the limit; false refuses, and needs a quorum
      * @param timeout how long a request waits for a decision
      */
     record Limit(

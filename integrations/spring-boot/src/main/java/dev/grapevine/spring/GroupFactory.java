@@ -6,6 +6,7 @@ import dev.grapevine.coordination.Coordination;
 import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.cloud.CloudPlatform;
@@ -20,16 +21,31 @@ record GroupFactory(Grapevine node, CoordinationProperties properties, Applicati
     private static final RingOptions IN_TESTS = RingOptions.exclusive(1).withLeaseTime(Duration.ofSeconds(2));
 
     Coordination open() {
+        return open(options(new PropertyGroup(CoordinationProperties.PREFIX, context)));
+    }
+
+    /** Opens a group for rate limits alone, if the settings allow no other. */
+    Optional<Coordination> openWithoutQuorum() {
+        boolean hasQuorum = isInTest()
+                || properties.expectedMembers() != null
+                || ExtensionHost.of(node).hasArbiter()
+                || isOnDevelopersMachine();
+        return hasQuorum ? Optional.empty() : Optional.of(open(RingOptions.DEFAULT));
+    }
+
+    private boolean isInTest() {
+        return TestIsolation.applies(context.getBean(GrapevineProperties.class), context.getEnvironment());
+    }
+
+    private Coordination open(RingOptions options) {
         String name = Objects.requireNonNullElse(
                 properties.group(), context.getEnvironment().getProperty("spring.application.name", "default"));
         PropertyGroup errors = new PropertyGroup(CoordinationProperties.PREFIX, context);
-        RingOptions options = options(errors);
         return errors.naming("group", () -> Coordination.open(node, name, options));
     }
 
     private RingOptions options(PropertyGroup errors) {
-        if (TestIsolation.applies(context.getBean(GrapevineProperties.class), context.getEnvironment()))
-            return IN_TESTS;
+        if (isInTest()) return IN_TESTS;
         RingOptions sized = errors.naming("expected-members", this::exclusive);
         RingOptions leased = errors.naming("lease-time", () -> sized.withLeaseTime(properties.leaseTime()));
         return errors.naming("grace-period", () -> leased.withGracePeriod(properties.gracePeriod()));
@@ -42,7 +58,7 @@ record GroupFactory(Grapevine node, CoordinationProperties properties, Applicati
         if (!isOnDevelopersMachine())
             throw new InvalidPropertyException(
                     EXPECTED_MEMBERS,
-                    "jobs, locks and rate limits need a majority of the instances: set this to their normal number, or set"
+                    "jobs, locks and rate limits that fail closed need a majority of the instances: set this to their normal number, or set"
                             + " grapevine.arbiter.jdbc.enabled or grapevine.arbiter.kubernetes.enabled to run with any number");
         LOG.warn(
                 "{} is on loopback and has no seeds, so it shares its jobs, locks and rate limits with nobody. For several"

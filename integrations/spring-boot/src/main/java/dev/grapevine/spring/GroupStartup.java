@@ -48,7 +48,7 @@ final class GroupStartup implements ApplicationRunner, Ordered {
             opened.available(timeout).join();
         } catch (CompletionException e) {
             LOG.warn(
-                    "{}. Until it is, no job runs, no lock is granted, and rate limits fail open or closed. It needs its arbiter"
+                    "{}. Until it is, no job runs, no lock is granted, and rate limits fall back. It needs its arbiter"
                             + " (grapevine.arbiter.*), or without one a majority of {}.expected-members",
                     Objects.requireNonNullElse(e.getCause(), e).getMessage(),
                     CoordinationProperties.PREFIX);

@@ -1,13 +1,16 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.RateLimiter;
 import java.util.Objects;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.support.AutowireCandidateQualifier;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
@@ -29,11 +32,19 @@ record RateLimiterRegistrar(Environment environment) implements ImportBeanDefini
         }
     }
 
-    static RateLimiter create(String name, Coordination group, CoordinationProperties properties) {
+    static RateLimiter create(
+            String name,
+            ObjectProvider<Coordination> bean,
+            Grapevine node,
+            CoordinationProperties properties,
+            ApplicationContext context) {
+        CoordinationProperties.Limit limit = Objects.requireNonNull(properties.rateLimits().get(name));
+        boolean needsBean = !limit.failOpen() || !context.containsBean("grapevineCoordination"); // the user's own
+        Coordination group = needsBean
+                ? bean.getObject()
+                : new GroupFactory(node, properties, context).openWithoutQuorum().orElseGet(bean::getObject);
         try {
-            return group.rateLimiter(
-                    name,
-                    Objects.requireNonNull(properties.rateLimits().get(name)).toRateLimit());
+            return group.rateLimiter(name, limit.toRateLimit());
         } catch (IllegalArgumentException e) {
             throw new InvalidPropertyException(CoordinationProperties.PREFIX + ".rate-limits." + name, e);
         }
