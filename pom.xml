@@ -92,6 +92,7 @@
     <jackson-oldest.version>2.16.2</jackson-oldest.version>
     <kotlin.version>2.5.0</kotlin.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <guava.version>33.8.0-jre</guava.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <re2j.version>1.9</re2j.version>
@@ -171,6 +172,7 @@
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${caffeine.version}</version></dependency>
+      <dependency><groupId>com.cronutils</groupId><artifactId>cron-utils</artifactId><version>${cron-utils.version}</version></dependency>
       <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><version>${guava.version}</version></dependency>
       <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId><version>${config.version}</version></dependency>
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>

@@ -8,6 +8,7 @@
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>com.cronutils</groupId><artifactId>cron-utils</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -2,6 +2,7 @@
 module dev.grapevine.coordination {
     requires static org.jspecify;
     requires transitive dev.grapevine;
+    requires com.cronutils;
     requires org.slf4j;
 
     exports dev.grapevine.coordination;

@@ -130,7 +130,7 @@ public final class Coordination {
 
     /**
      * Returns a rate limiter. Those with the same name share their buckets, and each request is judged by the limit of its own. So a
-     * changed limit holds at once, and what was taken from a bucket stays taken, for one period at most. Health reports members that
+     * changed limit holds at once, and what was taken from a bucket stays taken, but keeps nobody waiting for longer than one period. Health reports members that
      * give one name different limits.
      *
      * @param name 1 to 1024 bytes of UTF-8; it becomes a tag of metrics, so put what varies into the key

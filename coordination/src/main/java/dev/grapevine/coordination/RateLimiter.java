@@ -39,7 +39,6 @@ public final class RateLimiter {
     private final String name;
     private final RateLimit limit;
     private final long nanosPerPermit;
-    private final long periodNanos;
     private final long timeoutNanos;
     private final byte[] prefix;
 
@@ -49,7 +48,6 @@ public final class RateLimiter {
         this.name = name;
         this.limit = limit;
         nanosPerPermit = RateLimit.nanosPerPermit(limit.permits(), limit.period());
-        periodNanos = Math.min(GroupArguments.positive("period", limit.period()), Charge.MAX_REFILL_NANOS);
         timeoutNanos = GroupArguments.positive("timeout", limit.timeout());
         prefix = (name.length() + ":" + name).getBytes(StandardCharsets.UTF_8);
     }
@@ -71,7 +69,7 @@ public final class RateLimiter {
         if (permits < 1 || permits > limit.burst())
             throw new IllegalArgumentException(
                     "permits must be from 1 to the burst of " + limit.burst() + ": " + permits);
-        Charge charge = new Charge(hash(key), nanosPerPermit, limit.burst(), permits, periodNanos);
+        Charge charge = new Charge(hash(key), nanosPerPermit, limit.burst(), permits);
         Call<Decision> call = new Call<>(runner, "ask rate limiter", name);
         return call.start(machine -> machine.limits()
                 .take(charge, limit.failsOpen(), timeoutNanos, (result, isFallback) -> call.end(future -> future.complete(decide(result, isFallback)))));

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /** The JVM of a test program that embeds the library. */
 public final class MemberJvm {
     private static final String NEEDED =
-            ".*classes|(grapevine|slf4j|bc[a-z]+|HikariCP|postgresql|jackson-core)-.*";
+            ".*classes|(grapevine|slf4j|bc[a-z]+|cron-utils|HikariCP|postgresql|jackson-core)-.*";
 
     /** Our own classes, and the libraries that members use. The service loader would open each of the tests' hundred other jars. */
     private static final String CLASS_PATH = Stream.of(

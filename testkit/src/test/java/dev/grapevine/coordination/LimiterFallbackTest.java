@@ -108,7 +108,7 @@ class LimiterFallbackTest {
         for (String key : List.of("impatient", "patient")) daily.tryAcquire(key, 5_000).join();
 
         Duration wait = raised.tryAcquire("impatient").join().retryAfter();
-        assertThat(wait).isBetween(ofSeconds(9), ofSeconds(10));
+        assertThat(wait).isBetween(ofMillis(1), ofSeconds(1));
         cluster.runFor(ofSeconds(10));
 
         for (String key : List.of("impatient", "patient")) {

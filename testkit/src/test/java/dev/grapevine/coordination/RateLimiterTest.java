@@ -54,10 +54,10 @@ class RateLimiterTest {
         RateLimit lowered = RateLimit.of(2, ofSeconds(2));
         Duration wait = ask(cluster, 0, lowered, "k0").retryAfter();
         assertThat(wait)
-                .as("what was taken stays taken, for one period")
-                .isBetween(ofMillis(1), ofSeconds(2));
+                .as("what was taken stays taken, but the next token that returns is available")
+                .isBetween(ofMillis(1), ofSeconds(1));
         cluster.runFor(wait);
-        assertThat(ask(cluster, 1, lowered, "k0")).isEqualTo(new RateLimiter.Decision(true, 1, Duration.ZERO, false));
+        assertThat(ask(cluster, 1, lowered, "k0")).isEqualTo(new RateLimiter.Decision(true, 0, Duration.ZERO, false));
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
@@ -102,5 +102,19 @@ class RateLimiterTest {
         assertThat(IntStream.range(0, 100)
                         .filter(i -> ask(cluster, i % 2, limits.get(i % 2), "k").isAllowed()))
                 .hasSize(10);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aLowerLimitThatIsAskedAfterAPauseDoesNotRefillAHigherOne(SimulatedCluster cluster) {
+        start(cluster);
+        RateLimit high = RateLimit.of(100, Duration.ofDays(1));
+        RateLimit low = RateLimit.of(2, ofSeconds(2));
+        group(cluster, 0).rateLimiter("r", high).tryAcquire("k", 100).join();
+        cluster.runFor(ofSeconds(3));
+
+        assertThat(IntStream.range(0, 50).filter(i -> ask(cluster, 1, low, "k").isAllowed())).hasSize(2);
+        assertThat(IntStream.range(0, 50).filter(i -> ask(cluster, 0, high, "k").isAllowed()))
+                .as("the third token that has returned")
+                .hasSize(1);
     }
 }

@@ -135,7 +135,7 @@ public final class BucketClient {
         int members = Math.max(1, calls.owners().participants().size());
         long tokens = charge.tokens() > charge.capacity() / members ? charge.capacity() : charge.tokens() * members;
         return bucketOwner.takeDirectly(
-                new Charge(charge.key(), charge.nanosPerToken(), charge.capacity(), tokens, charge.periodNanos()),
+                new Charge(charge.key(), charge.nanosPerToken(), charge.capacity(), tokens),
                 refusals.debtNanos(charge, group.nowNanos));
     }
 

@@ -8,9 +8,8 @@ import java.time.Duration;
  * A request for tokens. It carries its limit, so the bucket's owner needs no configuration.
  *
  * @param key a hash of the limiter's name and the application's key
- * @param periodNanos after so long without a grant, no debt from another limit remains; 0 if the sender does not say
  */
-public record Charge(long key, long nanosPerToken, long capacity, long tokens, long periodNanos) {
+public record Charge(long key, long nanosPerToken, long capacity, long tokens) {
     /** The longest time in which an empty bucket fills: ten years. */
     public static final long MAX_REFILL_NANOS = Duration.ofDays(3_650).toNanos();
 
@@ -24,8 +23,7 @@ public record Charge(long key, long nanosPerToken, long capacity, long tokens, l
 
     Charge visitFields(Fields f) {
         Charge visited = new Charge(
-                f.i64(key), f.varint(nanosPerToken, 1, MAX_REFILL_NANOS), f.varint(capacity), f.varint(tokens),
-                f.hasMore(periodNanos != 0) ? f.varint(periodNanos, 0, MAX_REFILL_NANOS) : 0);
+                f.i64(key), f.varint(nanosPerToken, 1, MAX_REFILL_NANOS), f.varint(capacity), f.varint(tokens));
         f.check(visited.capacity <= MAX_REFILL_NANOS / visited.nanosPerToken
                 && visited.tokens >= 1
                 && visited.tokens <= visited.capacity);

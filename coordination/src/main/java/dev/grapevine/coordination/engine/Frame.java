@@ -29,7 +29,7 @@ public record Frame(long epoch, long first, long received, List<GroupMessage> me
             new GroupMessage.Granted(0, 0),
             new GroupMessage.Busy(0, "", 0),
             new GroupMessage.Released(0),
-            new GroupMessage.Take(0, new Charge(0, 1, 1, 1, 0)),
+            new GroupMessage.Take(0, new Charge(0, 1, 1, 1)),
             new GroupMessage.Taken(0, ChargeResult.UNDECIDED),
             new GroupMessage.Buckets(new long[0]),
             new GroupMessage.Copy(Register.absent("")),
@@ -38,7 +38,7 @@ public record Frame(long epoch, long first, long received, List<GroupMessage> me
             new GroupMessage.HandedOver(new BitSet()),
             new GroupMessage.Unknown(),
             new GroupMessage.Wanted(0),
-            new GroupMessage.TakeDirectly(0, 0, new Charge(0, 1, 1, 1, 0)),
+            new GroupMessage.TakeDirectly(0, 0, new Charge(0, 1, 1, 1)),
             new GroupMessage.Definition("", "", ""));
 
     @Override

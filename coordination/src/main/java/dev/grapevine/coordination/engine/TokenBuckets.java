@@ -14,7 +14,7 @@ final class TokenBuckets {
     private static final int WORDS = 4;
     private static final int FULL_AT = 1; // after the key; 0 in a free cell
     private static final int NANOS_PER_TOKEN = 2;
-    private static final int TAKEN_AT = 3; // the last grant
+    private static final int SINCE = 3; // from when on tokens have been returning
     private static final int TABLES = 256;
     private static final int TABLES_PER_SWEEP = 32;
     private static final long[] EMPTY = {};
@@ -44,51 +44,55 @@ final class TokenBuckets {
         return size;
     }
 
-    /** A changed limit leaves no debt beyond one period: after that long without a grant, only the request's own limit counts. */
     ChargeResult take(Charge charge, long nowNanos) {
-        long idleNanos = idleNanos(charge.key(), nowNanos);
-        long periodNanos = charge.periodNanos() == 0 ? charge.capacityNanos() : charge.periodNanos();
-        long perToken = idleNanos < periodNanos ? nanosPerToken(charge, nowNanos) : charge.nanosPerToken();
-        long capacityNanos = charge.capacity() * perToken;
-        long debtNanos = debtNanos(charge.key(), perToken, nowNanos);
-        if (idleNanos >= periodNanos) debtNanos = Math.min(debtNanos, Math.max(0, capacityNanos - idleNanos));
-        long waitNanos = Math.max(0, debtNanos + charge.tokens() * perToken - capacityNanos);
-        if (waitNanos == 0) debtNanos += charge.tokens() * perToken;
-        else waitNanos = Math.min(waitNanos, Math.max(periodNanos, charge.tokens() * charge.nanosPerToken()) - idleNanos);
-        // Also after a refusal, so that a changed limit sets the rate from now on.
-        return put(charge.key(), debtNanos, perToken, waitNanos == 0 ? nowNanos : nowNanos - idleNanos, nowNanos)
-                ? new ChargeResult(Math.max(0, capacityNanos - debtNanos) / perToken, waitNanos)
+        Level level = level(charge, nowNanos);
+        long perToken = charge.nanosPerToken();
+        long availableNanos = level.ceilingNanos - level.debtNanos;
+        long costNanos = charge.tokens() * perToken;
+        if (costNanos > availableNanos) return new ChargeResult(availableNanos / perToken, costNanos - availableNanos);
+        // Under a raised ceiling, what is left counts as having returned already.
+        long sinceNanos = level.ceilingNanos > charge.capacityNanos() ? nowNanos - availableNanos + costNanos : nowNanos;
+        return put(charge.key(), level.debtNanos + costNanos, perToken, sinceNanos, nowNanos)
+                ? new ChargeResult((availableNanos - costNanos) / perToken, 0)
                 : ChargeResult.NO_ROOM;
     }
 
-    /** Returns the time since the last grant; any time for a full bucket. */
-    private long idleNanos(long key, long nowNanos) {
-        long[] table = tables[tableOf(key)];
-        return table.length == 0 ? 0 : nowNanos - table[find(table, key) + TAKEN_AT];
+    /** The missing tokens, and how many may be missing, both as the time in which they return at a request's rate. */
+    private record Level(long debtNanos, long ceilingNanos) {}
+
+    /**
+     * Reads a bucket by the request's limit, also for the time since the last grant. Tokens that were taken beyond its burst, under
+     * another limit, stay taken, or the two limits of a rollout would refill each other. But they raise the ceiling, so whatever returns
+     * is available at once, and a changed limit locks nobody out.
+     */
+    private Level level(Charge charge, long nowNanos) {
+        long[] table = tables[tableOf(charge.key())];
+        int cell = table.length == 0 ? -1 : find(table, charge.key());
+        long capacityNanos = charge.capacityNanos();
+        if (cell < 0 || table[cell + FULL_AT] <= nowNanos) return new Level(0, capacityNanos);
+        long thenNanos = convert(
+                table[cell + FULL_AT] - table[cell + SINCE], table[cell + NANOS_PER_TOKEN], charge.nanosPerToken());
+        long debtNanos = Math.max(0, thenNanos - (nowNanos - table[cell + SINCE]));
+        return new Level(debtNanos, Math.max(capacityNanos, Math.min(thenNanos, debtNanos + capacityNanos)));
+    }
+
+    private static long convert(long nanos, long fromPerToken, long toPerToken) {
+        return fromPerToken == toPerToken
+                ? nanos
+                : Math.min(Charge.MAX_REFILL_NANOS, (long) ((double) nanos / fromPerToken * toPerToken));
     }
 
     /** Notes that the bucket, which is elsewhere, has refused this request. */
     void onRefused(Charge charge, long waitNanos, long nowNanos) {
-        long lackingNanos = Math.min(waitNanos, charge.tokens() * charge.nanosPerToken());
+        long lackingNanos = Math.min(waitNanos, charge.tokens() * charge.nanosPerToken()); // whatever a peer says
         long debtNanos = charge.capacityNanos() - charge.tokens() * charge.nanosPerToken() + lackingNanos;
         merge(charge.key(), debtNanos, charge.nanosPerToken(), nowNanos);
     }
 
-    /** Returns the time in which the bucket is certainly full under the request's limit. */
+    /** Returns the time in which the request's whole burst is available again. */
     long debtNanos(Charge charge, long nowNanos) {
-        long limitNanos = Math.max(0, charge.capacityNanos() - idleNanos(charge.key(), nowNanos));
-        return Math.min(limitNanos, debtNanos(charge.key(), charge.nanosPerToken(), nowNanos));
-    }
-
-    /**
-     * Tokens that were taken beyond a lowered burst stay taken, or the two limits of a rollout would refill each other. They come
-     * back at the faster of the two rates.
-     */
-    private long nanosPerToken(Charge charge, long nowNanos) {
-        long perToken = charge.nanosPerToken();
-        if (debtNanos(charge.key(), perToken, nowNanos) <= charge.capacity() * perToken) return perToken;
-        long[] table = tables[tableOf(charge.key())];
-        return Math.min(perToken, table[find(table, charge.key()) + NANOS_PER_TOKEN]);
+        Level level = level(charge, nowNanos);
+        return charge.capacityNanos() - level.ceilingNanos + level.debtNanos;
     }
 
     void merge(long key, long debtNanos, long nanosPerToken, long nowNanos) {
@@ -101,11 +105,10 @@ final class TokenBuckets {
         if (table.length == 0) return 0;
         int cell = find(table, key);
         long nanos = Math.max(0, table[cell + FULL_AT] - nowNanos);
-        long before = table[cell + NANOS_PER_TOKEN];
-        return nanos == 0 || before == nanosPerToken ? nanos : (long) ((double) nanos / before * nanosPerToken);
+        return nanos == 0 ? 0 : convert(nanos, table[cell + NANOS_PER_TOKEN], nanosPerToken);
     }
 
-    private boolean put(long key, long debtNanos, long nanosPerToken, long takenNanos, long nowNanos) {
+    private boolean put(long key, long debtNanos, long nanosPerToken, long sinceNanos, long nowNanos) {
         int index = tableOf(key);
         if (5L * WORDS * (sizes[index] + 1) > 4L * tables[index].length) rebuild(index, ALL, nowNanos);
         long[] table = tables[index];
@@ -118,7 +121,7 @@ final class TokenBuckets {
         table[cell] = key;
         table[cell + FULL_AT] = nowNanos + debtNanos;
         table[cell + NANOS_PER_TOKEN] = nanosPerToken;
-        table[cell + TAKEN_AT] = takenNanos;
+        table[cell + SINCE] = sinceNanos;
         return true;
     }
 

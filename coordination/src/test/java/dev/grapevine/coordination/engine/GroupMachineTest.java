@@ -89,13 +89,13 @@ class GroupMachineTest {
                         new GroupMessage.Acquire(2, "l", Acquisition.Mode.WAIT),
                         new GroupMessage.Release(1, "l"),
                         new GroupMessage.Buckets(new long[] {7, SECOND, 5}),
-                        new GroupMessage.Take(3, new Charge(7, SECOND, 10, 1, 0)),
+                        new GroupMessage.Take(3, new Charge(7, SECOND, 10, 1)),
                         new GroupMessage.Copy(record),
                         new GroupMessage.Read(4, List.of(record), List.of("r/j"), 5),
                         new GroupMessage.ReadDone(1, BitSet.valueOf(new long[] {2}), Clocks.of(5), 9),
                         new GroupMessage.HandedOver(BitSet.valueOf(new long[] {5})),
                         new GroupMessage.Wanted(1),
- new GroupMessage.TakeDirectly(5, SECOND, new Charge(7, SECOND, 10, 1, SECOND)),
+ new GroupMessage.TakeDirectly(5, SECOND, new Charge(7, SECOND, 10, 1)),
  new GroupMessage.Definition("j/j", "b", "daily"),
                         new GroupMessage.Granted(1, 1))));
         SplittableRandom random = new SplittableRandom(1);
@@ -128,7 +128,7 @@ class GroupMachineTest {
     void anOwnerWaitsForEveryMemberAndNamesTheSilentOne() {
         GroupMachine machine = machine();
         List<ChargeResult> results = new ArrayList<>();
-        machine.limits().take(new Charge(7, SECOND, 10, 1, 0), false, 60 * SECOND, (result, isFallback) -> results.add(result));
+        machine.limits().take(new Charge(7, SECOND, 10, 1), false, 60 * SECOND, (result, isFallback) -> results.add(result));
         machine.end();
         for (int second = 1; second <= 22; second++) machine.begin(VIEW, second * SECOND, 0);
         machine.onRequest("b", new Frame(2, 0, 1, List.of(new GroupMessage.Synced())));
@@ -144,7 +144,7 @@ class GroupMachineTest {
     @Test
     void newEpochsDoNotHideAMemberThatStaysSilent() {
         GroupMachine machine = machine();
-        machine.limits().take(new Charge(7, SECOND, 10, 1, 0), false, 60 * SECOND, (result, isFallback) -> {});
+        machine.limits().take(new Charge(7, SECOND, 10, 1), false, 60 * SECOND, (result, isFallback) -> {});
         machine.end();
         for (int second = 1; second < 24; second++) {
             machine.begin(view(1 + second / 6), second * SECOND, 0);
@@ -175,7 +175,7 @@ class GroupMachineTest {
     @Test
     void fullBucketsAreGoneAfterEightSweeps() {
         TokenBuckets buckets = new TokenBuckets(10_000, 0);
-        new SplittableRandom(1).longs(10_000).forEach(key -> buckets.take(new Charge(key, SECOND, 10, 1, 0), 0));
+        new SplittableRandom(1).longs(10_000).forEach(key -> buckets.take(new Charge(key, SECOND, 10, 1), 0));
         assertThat(buckets.size()).isEqualTo(10_000);
         for (int i = 0; i < 8; i++) buckets.sweep(SECOND);
         assertThat(buckets.size()).isZero();

@@ -16,7 +16,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -72,7 +74,7 @@ class CronAsInSpringTest {
                 ours = Schedule.cron(text, zone);
             } catch (IllegalArgumentException refusal) {
                 String message = String.valueOf(refusal.getMessage());
-                if (!mayBeRefused(text) || !message.contains(text) || message.contains("\n")) faults.add(message);
+                if (!mayBeRefused(text) && !hasLongStep(text) || !message.contains(text) || message.contains("\n")) faults.add(message);
                 continue;
             }
             if (!CronExpression.isValidExpression(text)) {
@@ -116,6 +118,16 @@ class CronAsInSpringTest {
         return !CronExpression.isValidExpression(text)
                 || text.matches(".*((2[89]|3[01])W|L-(2[89]|30)).*") // can fall outside of a month
                 || CronExpression.parse(text).next(LocalDateTime.of(2027, 1, 1, 0, 0)) == null;
+    }
+
+    /** A step that exceeds its field never takes effect. */
+    private static boolean hasLongStep(String text) {
+        List<Integer> longest = List.of(59, 59, 23, 30, 11, 6);
+        String[] fields = text.split(" ", -1);
+        return IntStream.range(0, fields.length).anyMatch(field -> Pattern.compile("/(\\d+)")
+                .matcher(fields[field])
+                .results()
+                .anyMatch(step -> Integer.parseInt(step.group(1)) > longest.get(field)));
     }
 
     private record Reference(String text, CronExpression spring, boolean isHourly, boolean isInterval) {

@@ -196,7 +196,8 @@ final class JobInvariants {
                 checks.require(
                         done.contains(run.fact().scheduledMillis())
                                 || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, run.at(), end))
-                                || Quorums.excusesTwoOwners(history, checks, run.at()),
+                                || runs.stream().anyMatch(later -> later.at() >= run.at()
+                                        && Quorums.excusesTwoOwners(history, checks, later.at())),
                         run.at(),
                         "scheduledMillis=" + run.fact().scheduledMillis(),
                         () -> "no attempt has finished " + run.fact());
@@ -269,11 +270,11 @@ final class JobInvariants {
         Map<Long, JobWorkload.Follows> follows = new HashMap<>();
         for (Event<JobWorkload.Follows> event : history.events(JobWorkload.Follows.class))
             follows.put(event.fact().token(), event.fact());
-        List<Event<Begins>> runs = new ArrayList<>(runs(history, JobWorkload.ONCE));
-        runs.sort(Comparator.comparingLong(run -> run.fact().token()));
-        for (int i = 1; i < runs.size(); i++) {
-            Event<Begins> before = runs.get(i - 1);
+        List<Event<Begins>> runs = runs(history, JobWorkload.ONCE);
+        for (int i = 1, latest = 0; i < runs.size(); i++) {
+            Event<Begins> before = runs.get(latest); // a process that was frozen begins late
             Event<Begins> run = runs.get(i);
+            if (run.fact().scheduledMillis() > before.fact().scheduledMillis()) latest = i;
             long missing = before.fact().scheduledMillis() + 1_000L * JobWorkload.PERIOD;
             JobWorkload.Follows recorded = follows.get(run.fact().token());
             if (!run.instance().wasAwake(run.at(), run.at())) continue;

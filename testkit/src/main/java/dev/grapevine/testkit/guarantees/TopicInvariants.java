@@ -171,6 +171,17 @@ final class TopicInvariants {
         return Excuse.EVICTED.applies(checks, bytes > history.setup().topicBufferBytes());
     }
 
+    /** Returns whether a publisher has dropped a message after a jump of its clock, and has reported a loss. */
+    static boolean wasDroppedAsOld(History history, Event<TopicWorkload.Published> published) {
+        return history.events(Lifecycle.ClockJumped.class).stream()
+                .filter(jump -> jump.instance().pod().machine() == published.instance().pod().machine())
+                .filter(jump -> jump.at() >= published.at() && jump.fact().toMillis() > jump.fact().fromMillis())
+                .anyMatch(jump -> history.events(TopicWorkload.Lost.class).stream()
+                        .anyMatch(loss -> loss.instance() == published.instance()
+                                && loss.fact().topic().equals(published.fact().topic())
+                                && loss.at() >= jump.at()));
+    }
+
     /** A forward jump of a wall clock looks like a suspend, so its node takes its messages to be that much older. */
     private static boolean hasAged(History history, double seconds) {
         return history.events(Lifecycle.ClockJumped.class).stream()
