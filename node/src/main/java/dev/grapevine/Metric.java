@@ -138,7 +138,10 @@ public enum Metric {
             "outcome"),
     JOB_MISFIRES(Type.COUNTER, "Times that a job has skipped occurrences, by its misfire policy or in a pause", "name"),
     RATE_LIMIT_DECISIONS(
-            Type.COUNTER, "Decisions: `allowed`, `denied`, `fallback_allowed` or `fallback_denied`", "limiter", "outcome");
+            Type.COUNTER,
+            "Decisions: `allowed`, `denied`, `fallback_allowed` or `fallback_denied`",
+            "limiter",
+            "outcome");
 
     /** What a value means. */
     public enum Type {

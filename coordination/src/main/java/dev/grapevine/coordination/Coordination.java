@@ -86,13 +86,16 @@ public final class Coordination {
      * @return fails with a {@link ClusterTimeoutException} that says what is missing
      */
     public CompletableFuture<Void> available(Duration timeout) {
-        return runner.until(machine -> machine.hasLease() || !runner.ring.isExclusive(), timeout).thenAccept(hasLease -> {
-            if (!hasLease)
-                throw new ClusterTimeoutException(
-                        "group " + name() + " is not available: "
-                                + runner.ring.unavailableReason().orElse("this node does not take part in its ring"),
-                        List.of());
-        });
+        return runner.until(machine -> machine.hasLease() || !runner.ring.isExclusive(), timeout)
+                .thenAccept(hasLease -> {
+                    if (!hasLease)
+                        throw new ClusterTimeoutException(
+                                "group " + name() + " is not available: "
+                                        + runner.ring
+                                                .unavailableReason()
+                                                .orElse("this node does not take part in its ring"),
+                                List.of());
+                });
     }
 
     /**

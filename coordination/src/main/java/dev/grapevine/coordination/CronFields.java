@@ -70,7 +70,8 @@ final class CronFields {
         months = values(anyOf(fields[4], item -> "0 0 0 1 " + item + " *"), ChronoField.MONTH_OF_YEAR);
         String day = fields[3].equals("?") ? "*" : fields[3];
         String weekday = fields[5].equals("?") ? "*" : fields[5];
-        // Spring and the library each skip a month, or pick a day of another one, when such an item reaches the edge of a month.
+        // Spring and the library each skip a month, or pick a day of another one, when such an item reaches the edge of
+        // a month.
         if (day.matches(".*((2[89]|3\\d)W|L-(2[89]|3\\d)).*"))
             throw new IllegalArgumentException(
                     day + " can fall outside of a month; use a number up to 27, or LW for the last weekday");
@@ -87,7 +88,7 @@ final class CronFields {
         String range = isCrontab ? item.replaceFirst("^(\\*|SUN)/", "0-7/") : item.replace("*/", "1-7/");
         return range.replaceFirst("^(SUN|0?7)-(?!SUN|0?7)", "0-")
                 .replaceFirst("^([^-]+)/", "$1-7/")
-                .replaceFirst("-.*/7$", ""); // the library takes a step of 7 for 0
+                .replaceFirst("-7/7$", ""); // the library takes a step of 7 for 0
     }
 
     private static Matches anyOf(String list, UnaryOperator<String> toExpression) {
@@ -107,7 +108,8 @@ final class CronFields {
                 throw new IllegalArgumentException("the range runs backwards; write a list of two ranges");
             times = ExecutionTime.forCron(cron);
         } catch (RuntimeException e) {
-            throw new IllegalArgumentException("\"" + item + "\" is not valid in its field (" + e.getMessage() + ")", e);
+            throw new IllegalArgumentException(
+                    "\"" + item + "\" is not valid in its field (" + e.getMessage() + ")", e);
         }
         return time -> time.equals(LocalDateTime.MAX)
                 ? time
@@ -126,7 +128,8 @@ final class CronFields {
 
     private static List<Integer> values(Matches matches, ChronoField field) {
         LocalDateTime end = NEW_YEAR.plus(1, field.getRangeUnit());
-        return Stream.iterate(matches.from(NEW_YEAR), end::isAfter, time -> matches.from(time.plus(1, field.getBaseUnit())))
+        return Stream.iterate(
+                        matches.from(NEW_YEAR), end::isAfter, time -> matches.from(time.plus(1, field.getBaseUnit())))
                 .map(time -> time.get(field))
                 .toList();
     }
@@ -144,8 +147,11 @@ final class CronFields {
     LocalDateTime firstFrom(LocalDateTime from) {
         LocalDateTime day = from.toLocalDate().atStartOfDay();
         while (day.getYear() <= from.getYear() + MAX_YEARS) {
-            LocalDateTime next = months.contains(day.getMonthValue()) ? days.from(day) : day.withDayOfMonth(1).plusMonths(1);
-            LocalTime time = next.equals(day) ? firstFrom(day.isBefore(from) ? from.toLocalTime() : LocalTime.MIDNIGHT) : null;
+            LocalDateTime next = months.contains(day.getMonthValue())
+                    ? days.from(day)
+                    : day.withDayOfMonth(1).plusMonths(1);
+            LocalTime time =
+                    next.equals(day) ? firstFrom(day.isBefore(from) ? from.toLocalTime() : LocalTime.MIDNIGHT) : null;
             if (time != null) return day.with(time);
             day = next.equals(day) ? day.plusDays(1) : next;
         }
@@ -157,7 +163,8 @@ final class CronFields {
             for (int minute : minutes)
                 if (!LocalTime.of(hour, minute, 59).isBefore(from))
                     for (int second : seconds)
-                        if (!LocalTime.of(hour, minute, second).isBefore(from)) return LocalTime.of(hour, minute, second);
+                        if (!LocalTime.of(hour, minute, second).isBefore(from))
+                            return LocalTime.of(hour, minute, second);
         return null;
     }
 }

@@ -79,7 +79,9 @@ final class GroupRunner implements GroupMachine.Output {
             Frame response = machine.onRequest(request.sender(), request.value());
             effects.addFirst(() -> request.respond(response));
         }));
-        if (ring.isExclusive()) view = ExtensionHost.of(node).watch(ring.name(), () -> driver.executor().execute(this::tick));
+        if (ring.isExclusive())
+            view = ExtensionHost.of(node)
+                    .watch(ring.name(), () -> driver.executor().execute(this::tick));
         driver.closed().thenRunAsync(this::tick, driver.executor());
         tick();
     }

@@ -136,10 +136,12 @@ public final class Job {
 
     private void report(JobRecord.Attempt attempt, long durationNanos) {
         JobRecord.Outcome outcome = attempt.outcome();
-        String word = outcome == JobRecord.Outcome.SUCCEEDED ? "ok" : outcome.name().toLowerCase(Locale.ROOT);
+        String word =
+                outcome == JobRecord.Outcome.SUCCEEDED ? "ok" : outcome.name().toLowerCase(Locale.ROOT);
         if (outcome == JobRecord.Outcome.SKIPPED) runner.node.meters().record(Metric.JOB_MISFIRES, 1, name);
         else runner.node.meters().record(Metric.JOB_RUNS, durationNanos / 1e9, name, word);
-        if (outcome == JobRecord.Outcome.SUCCEEDED || outcome == JobRecord.Outcome.FAILED) return; // logged with its stack trace
+        if (outcome == JobRecord.Outcome.SUCCEEDED || outcome == JobRecord.Outcome.FAILED)
+            return; // logged with its stack trace
         LOG.warn(
                 "{}: job {} {} (due at {})",
                 runner.node.name(),

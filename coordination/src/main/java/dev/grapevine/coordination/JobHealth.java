@@ -31,16 +31,18 @@ record JobHealth(String name, JobOptions options, JobMachine machine, JobTable t
                     "has been due for " + overdueMillis / 1_000 + " s: "
                             + ring.unavailableReason().orElse(whyOverdue(record))));
         if (machine.runningMillis() > MIN_STUCK_MILLIS && machine.runningMillis() > stuckMillis(record))
-            reasons.add(reason(
-                    Kind.JOB_STUCK,
-                    "has been running here for " + machine.runningMillis() / 1_000
-                            + " s, far longer than usual: take a thread dump, and end the run with 'grapevine jobs cancel'"));
+            reasons.add(
+                    reason(
+                            Kind.JOB_STUCK,
+                            "has been running here for " + machine.runningMillis() / 1_000
+                                    + " s, far longer than usual: take a thread dump, and end the run with 'grapevine jobs cancel'"));
         if (table.control(name).isPaused()) return reasons;
         if (table.aheadMillis(machine) > stallMillis)
-            reasons.add(reason(
-                    Kind.JOB_OVERDUE,
-                    "does not run until " + Instant.ofEpochMilli(record.cursor())
-                            + ", which the clocks had reached before they were set back: trigger it if it cannot wait"));
+            reasons.add(
+                    reason(
+                            Kind.JOB_OVERDUE,
+                            "does not run until " + Instant.ofEpochMilli(record.cursor())
+                                    + ", which the clocks had reached before they were set back: trigger it if it cannot wait"));
         if (table.retriedMillis(machine) > PATIENCE_MILLIS)
             reasons.add(reason(Kind.JOB_OVERDUE, "is still retrying an occurrence that was due over an hour ago"));
         if (!record.failure().isEmpty()) reasons.add(reason(Kind.JOB_FAILING, record.failure()));

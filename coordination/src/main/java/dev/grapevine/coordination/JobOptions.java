@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param retryDelay before the first retry, up to ten years. It doubles with each of the next six
  * @param timeout after which a run is {@linkplain JobRun#isCancelled cancelled}, from 1 ms to ten years; empty for none
  */
-public record JobOptions(Misfire misfire, Duration misfireThreshold, int retries, Duration retryDelay, Optional<Duration> timeout) {
+public record JobOptions(
+        Misfire misfire, Duration misfireThreshold, int retries, Duration retryDelay, Optional<Duration> timeout) {
     /** No retries, no timeout, and one run for all occurrences once the first is a minute late. */
     public static final JobOptions DEFAULT =
             new JobOptions(Misfire.RUN_ONCE, Duration.ofMinutes(1), 0, Duration.ofSeconds(1), Optional.empty());
@@ -62,6 +63,7 @@ public record JobOptions(Misfire misfire, Duration misfireThreshold, int retries
     public String toString() {
         return misfire + " after " + GroupArguments.format(misfireThreshold)
                 + (retries == 0 ? "" : ", " + retries + " retries after " + GroupArguments.format(retryDelay))
-                + timeout.map(time -> ", timeout " + GroupArguments.format(time)).orElse("");
+                + timeout.map(time -> ", timeout " + GroupArguments.format(time))
+                        .orElse("");
     }
 }

@@ -99,8 +99,7 @@ final class LimiterStatistics implements NodeHealth.Check {
             reasons.add(new NodeHealth.Reason(
                     NodeHealth.Kind.RATE_LIMIT_FAILING,
                     List.of(limiter),
-                    "rate limiter " + limiter + " " + effect
-                            + ", because " + cause));
+                    "rate limiter " + limiter + " " + effect + ", because " + cause));
         });
         return reasons;
     }

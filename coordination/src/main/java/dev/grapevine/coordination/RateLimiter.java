@@ -72,7 +72,11 @@ public final class RateLimiter {
         Charge charge = new Charge(hash(key), nanosPerPermit, limit.burst(), permits);
         Call<Decision> call = new Call<>(runner, "ask rate limiter", name);
         return call.start(machine -> machine.limits()
-                .take(charge, limit.failsOpen(), timeoutNanos, (result, isFallback) -> call.end(future -> future.complete(decide(result, isFallback)))));
+                .take(
+                        charge,
+                        limit.failsOpen(),
+                        timeoutNanos,
+                        (result, isFallback) -> call.end(future -> future.complete(decide(result, isFallback)))));
     }
 
     /** Keys often come from clients, who must not find one that shares the bucket of another. */

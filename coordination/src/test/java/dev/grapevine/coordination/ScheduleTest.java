@@ -49,7 +49,24 @@ class ScheduleTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "daily", "61 * * * *", "0 0 30 2 *", "0 0 0 30W 2 *", "* * * *", "0 0 0 31W * *", "0 0 0 29W 2 *", "0 0 0 L-28 * *", "0 22-2 * * *", "*/0 * * * *", "1, * * * *", "*-5 * * * *", "0 0 0 * * 1#6", "@reboot"})
+    @ValueSource(
+            strings = {
+                "",
+                "daily",
+                "61 * * * *",
+                "0 0 30 2 *",
+                "0 0 0 30W 2 *",
+                "* * * *",
+                "0 0 0 31W * *",
+                "0 0 0 29W 2 *",
+                "0 0 0 L-28 * *",
+                "0 22-2 * * *",
+                "*/0 * * * *",
+                "1, * * * *",
+                "*-5 * * * *",
+                "0 0 0 * * 1#6",
+                "@reboot"
+            })
     void aBadExpressionIsNamed(String expression) {
         assertThatThrownBy(() -> Schedule.cron(expression, BERLIN))
                 .isInstanceOf(IllegalArgumentException.class)

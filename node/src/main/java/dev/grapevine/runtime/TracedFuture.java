@@ -234,7 +234,9 @@ public class TracedFuture<T> extends CompletableFuture<T> {
 
     @Override
     public <U, V> CompletableFuture<V> thenCombineAsync(
-            CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> action, Executor executor) {
+            CompletionStage<? extends U> other,
+            BiFunction<? super T, ? super U, ? extends V> action,
+            Executor executor) {
         return super.thenCombineAsync(other, biFunction(action), executor);
     }
 

@@ -47,7 +47,10 @@ class FaultyHoldersTest {
         List<String> ran = new ArrayList<>();
         DistributedLock lock = lock(cluster, 1);
         lock.acquire(WAIT).thenAccept(Lease::close).orTimeout(1, TimeUnit.SECONDS);
-        lock.acquire(WAIT).thenApply(Optional::of).thenAcceptAsync(lease -> lease.orElseThrow().close()).cancel(false);
+        lock.acquire(WAIT)
+                .thenApply(Optional::of)
+                .thenAcceptAsync(lease -> lease.orElseThrow().close())
+                .cancel(false);
         lock.withLock(WAIT, lease -> ran.add("abandoned")).orTimeout(1, TimeUnit.SECONDS);
         assertThatThrownBy(() -> lock.acquire(WAIT).thenApply(Optional::of).get(2, TimeUnit.SECONDS))
                 .isInstanceOf(TimeoutException.class);
@@ -91,7 +94,9 @@ class FaultyHoldersTest {
             seen.add(catchThrowable(Lease::checkCurrentThread));
         });
 
-        assertThatThrownBy(work::join).hasCauseInstanceOf(LeaseLostException.class).hasMessageContaining("not released within");
+        assertThatThrownBy(work::join)
+                .hasCauseInstanceOf(LeaseLostException.class)
+                .hasMessageContaining("not released within");
         assertThat(seen.getFirst()).hasMessageContaining("interrupted");
         assertThat(seen.getLast()).isInstanceOf(LeaseLostException.class);
         assertThat(isFree(cluster)).isTrue();
@@ -127,11 +132,17 @@ class FaultyHoldersTest {
         holder.lock("expiring").acquire(WAIT).join().expireAfter(ofHours(1));
         holder.lock("leader").onElected(term -> {});
         cluster.runFor(ofSeconds(1));
-        for (String lock : List.of("l", "long", "expiring", "leader")) group(cluster, 1).lock(lock).tryAcquire().join();
+        for (String lock : List.of("l", "long", "expiring", "leader"))
+            group(cluster, 1).lock(lock).tryAcquire().join();
         cluster.runFor(ofSeconds(55));
         assertThat(reasons(cluster, Kind.LOCK_STUCK)).isEmpty();
         cluster.runFor(ofSeconds(10));
-        assertThat(cluster.node(0).health().reason(Kind.LOCK_STUCK).orElseThrow().affected()).containsExactly("l");
+        assertThat(cluster.node(0)
+                        .health()
+                        .reason(Kind.LOCK_STUCK)
+                        .orElseThrow()
+                        .affected())
+                .containsExactly("l");
 
         assertThatThrownBy(() -> release(cluster, leaked.fencingToken() + 1)).hasMessageContaining("with token");
         release(cluster, 0);

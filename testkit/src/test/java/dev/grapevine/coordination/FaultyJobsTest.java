@@ -141,7 +141,8 @@ class FaultyJobsTest {
     @GrapevineTest(nodes = 1, seeds = 1)
     @Tag("slow")
     void aFirstRunThatHangsAndRetriesThatNeverEndAreReportedAfterAnHour(SimulatedCluster cluster) {
-        Jobs jobs = Coordination.open(cluster.node(0), "alone", RingOptions.exclusive(1)).jobs();
+        Jobs jobs = Coordination.open(cluster.node(0), "alone", RingOptions.exclusive(1))
+                .jobs();
         jobs.schedule("hangs", DAILY, run -> cluster.runFor(ofHours(9)));
         jobs.schedule("throws", DAILY, JobOptions.DEFAULT.withRetries(100, ofSeconds(60)), run -> {
             throw new IOException("no database");
@@ -153,7 +154,10 @@ class FaultyJobsTest {
         cluster.runFor(ofSeconds(20));
 
         assertThat(reasons(cluster, Kind.JOB_STUCK)).singleElement().asString().contains("job hangs");
-        assertThat(reasons(cluster, Kind.JOB_OVERDUE)).singleElement().asString().contains("job throws");
+        assertThat(reasons(cluster, Kind.JOB_OVERDUE))
+                .singleElement()
+                .asString()
+                .contains("job throws");
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
@@ -205,7 +209,8 @@ class FaultyJobsTest {
         cluster.runFor(ofSeconds(21));
 
         assertThat(outcomes(cluster)).endsWith(Outcome.SKIPPED, Outcome.SUCCEEDED, Outcome.SKIPPED);
-        assertThat(reasons(cluster, Kind.JOB_FAILING).getFirst()).contains("has skipped " + first.plusSeconds(40), "late");
+        assertThat(reasons(cluster, Kind.JOB_FAILING).getFirst())
+                .contains("has skipped " + first.plusSeconds(40), "late");
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
@@ -213,7 +218,8 @@ class FaultyJobsTest {
         deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT, start -> {});
         for (int hours : new int[] {1, 0}) {
             for (int i = 0; i < 3; i++)
-                cluster.simulation().setWallOffset(cluster.host(i), ofHours(hours).toMillis());
+                cluster.simulation()
+                        .setWallOffset(cluster.host(i), ofHours(hours).toMillis());
             cluster.runFor(ofSeconds(20));
         }
 

@@ -33,8 +33,9 @@ class LimiterFallbackTest {
         List<CompletableFuture<RateLimiter.Decision>> ofOthers = new ArrayList<>();
         for (int step = 0; step < 4 * seconds; step++) {
             for (RateLimiter limiter : limiters) {
-                IntStream.range(0, KEYS).forEach(key -> limiter.tryAcquire("k" + key)
-                        .thenAccept(decision -> passed[key] += decision.isAllowed() ? 1 : 0));
+                IntStream.range(0, KEYS)
+                        .forEach(key -> limiter.tryAcquire("k" + key)
+                                .thenAccept(decision -> passed[key] += decision.isAllowed() ? 1 : 0));
                 ofOthers.add(limiter.tryAcquire("user-" + cluster.random().nextLong()));
             }
             cluster.runFor(ofMillis(250));
@@ -57,7 +58,8 @@ class LimiterFallbackTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(7, 1)) {
             start(cluster);
             List<RateLimiter> limiters = limiters(cluster, fault.equals("partition") ? 0 : 1, 7);
-            for (int i = 0; i < 2 * KEYS; i++) limiters.getLast().tryAcquire("k" + i % KEYS).join(); // none is refused
+            for (int i = 0; i < 2 * KEYS; i++)
+                limiters.getLast().tryAcquire("k" + i % KEYS).join(); // none is refused
 
             switch (fault) {
                 case "crash" -> cluster.powerOff(0);
@@ -68,7 +70,9 @@ class LimiterFallbackTest {
                 default -> cluster.partition(0);
             }
 
-            assertThat(IntStream.of(flood(cluster, limiters, 15))).allMatch(passed -> passed <= 2).contains(2);
+            assertThat(IntStream.of(flood(cluster, limiters, 15)))
+                    .allMatch(passed -> passed <= 2)
+                    .contains(2);
         }
     }
 
@@ -90,14 +94,16 @@ class LimiterFallbackTest {
                     .map(node -> Coordination.open(node, "g" + options.isExclusive(), options))
                     .toList();
             cluster.runFor(ofSeconds(3));
-            List<RateLimiter> limiters = groups.stream().map(group -> group.rateLimiter("r", LIMIT)).toList();
+            List<RateLimiter> limiters =
+                    groups.stream().map(group -> group.rateLimiter("r", LIMIT)).toList();
 
             assertThat(flood(cluster, limiters, 1)).containsOnly(2);
             assertThat(limiters.getFirst().tryAcquire("k0").join().isFallback()).isEqualTo(options.isExclusive());
         }
         Coordination onlyLimits = Coordination.open(cluster.node(0), "gfalse", RingOptions.DEFAULT);
         assertThatThrownBy(() -> onlyLimits.lock("l")).hasMessageContaining("RingOptions.exclusive");
-        assertThatThrownBy(() -> onlyLimits.rateLimiter("r", LIMIT.failClosed())).isInstanceOf(RejectedException.class);
+        assertThatThrownBy(() -> onlyLimits.rateLimiter("r", LIMIT.failClosed()))
+                .isInstanceOf(RejectedException.class);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
@@ -105,7 +111,8 @@ class LimiterFallbackTest {
         start(cluster);
         RateLimiter daily = group(cluster, 0).rateLimiter("r", RateLimit.of(5_000, ofHours(24)));
         RateLimiter raised = group(cluster, 1).rateLimiter("r", RateLimit.of(10, ofSeconds(10)));
-        for (String key : List.of("impatient", "patient")) daily.tryAcquire(key, 5_000).join();
+        for (String key : List.of("impatient", "patient"))
+            daily.tryAcquire(key, 5_000).join();
 
         Duration wait = raised.tryAcquire("impatient").join().retryAfter();
         assertThat(wait).isBetween(ofMillis(1), ofSeconds(1));

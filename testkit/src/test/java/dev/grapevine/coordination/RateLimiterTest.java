@@ -112,7 +112,8 @@ class RateLimiterTest {
         group(cluster, 0).rateLimiter("r", high).tryAcquire("k", 100).join();
         cluster.runFor(ofSeconds(3));
 
-        assertThat(IntStream.range(0, 50).filter(i -> ask(cluster, 1, low, "k").isAllowed())).hasSize(2);
+        assertThat(IntStream.range(0, 50).filter(i -> ask(cluster, 1, low, "k").isAllowed()))
+                .hasSize(2);
         assertThat(IntStream.range(0, 50).filter(i -> ask(cluster, 0, high, "k").isAllowed()))
                 .as("the third token that has returned")
                 .hasSize(1);

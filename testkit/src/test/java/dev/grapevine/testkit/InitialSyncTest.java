@@ -70,7 +70,11 @@ class InitialSyncTest {
     @GrapevineTest(nodes = 1, seeds = 1)
     void aColdStartDoesNotRestOnResponsesFromBeforeTheWaitForASeed(SimulatedCluster cluster) {
         cluster.node(0).initialSync().join();
-        cluster.node(0).state().lwwMap("config", Codec.STRING).put("mode", "blue").join();
+        cluster.node(0)
+                .state()
+                .lwwMap("config", Codec.STRING)
+                .put("mode", "blue")
+                .join();
         Grapevine waiting = cluster.add();
         Grapevine lucky = cluster.add();
         Fault fromSeed = cluster.partition(0);

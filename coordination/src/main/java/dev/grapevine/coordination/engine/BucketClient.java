@@ -146,7 +146,8 @@ public final class BucketClient {
             request.fallBack(request.timeoutNanos / 2);
             return;
         }
-        if (request.failsOpen && result.waitNanos() > 0) refusals.onRefused(request.charge, result.waitNanos(), group.nowNanos);
+        if (request.failsOpen && result.waitNanos() > 0)
+            refusals.onRefused(request.charge, result.waitNanos(), group.nowNanos);
         request.end(result, isDirect);
     }
 

@@ -30,7 +30,11 @@ record ControlChange(
     }
 
     private void read(Acquisition lock) {
-        table.registers.read(JobTable.keysOf(job), timeoutNanos, survey -> change(lock, survey.clocks().toList()), abort(lock));
+        table.registers.read(
+                JobTable.keysOf(job),
+                timeoutNanos,
+                survey -> change(lock, survey.clocks().toList()),
+                abort(lock));
     }
 
     private void change(Acquisition lock, List<Long> clocks) {

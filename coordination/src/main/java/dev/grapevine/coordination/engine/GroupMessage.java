@@ -190,7 +190,11 @@ sealed interface GroupMessage extends Encodable {
     record ReadDone(long id, BitSet members, Clocks clocks, long fitness) implements GroupMessage {
         @Override
         public ReadDone visitFields(Fields f) {
-            ReadDone visited = new ReadDone(f.varint(id), f.runs(members, MAX_MEMBERS), clocks.visitFields(f), f.hasMore(fitness != 0) ? f.varint(fitness) : 0);
+            ReadDone visited = new ReadDone(
+                    f.varint(id),
+                    f.runs(members, MAX_MEMBERS),
+                    clocks.visitFields(f),
+                    f.hasMore(fitness != 0) ? f.varint(fitness) : 0);
             f.check(visited.clocks.size() == visited.members.cardinality());
             return visited;
         }

@@ -13,7 +13,8 @@ import dev.grapevine.wire.Headers;
  * @param cancelled the fencing token of the last run that was told to stop; 0 for none
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
-public record JobControl(boolean isPaused, long resumed, long triggered, byte[] triggerHeaders, long cancelled) implements Encodable {
+public record JobControl(boolean isPaused, long resumed, long triggered, byte[] triggerHeaders, long cancelled)
+        implements Encodable {
     private static final JobControl NONE = new JobControl(false, 0, 0, Headers.NONE, 0);
 
     /** A change. */
@@ -45,11 +46,21 @@ public record JobControl(boolean isPaused, long resumed, long triggered, byte[] 
     JobControl after(Action action, byte[] headers, JobRecord record, long now) {
         return switch (action) {
             case TRIGGER ->
-                new JobControl(isPaused, resumed, Math.max(now, Math.max(triggered, record.triggered()) + 1), headers, cancelled);
+                new JobControl(
+                        isPaused,
+                        resumed,
+                        Math.max(now, Math.max(triggered, record.triggered()) + 1),
+                        headers,
+                        cancelled);
             case PAUSE -> new JobControl(true, resumed, triggered, triggerHeaders, cancelled);
             case RESUME -> isPaused ? new JobControl(false, now, triggered, triggerHeaders, cancelled) : this;
             case CANCEL ->
-                new JobControl(isPaused, resumed, triggered, triggerHeaders, record.attempts().getFirst().token());
+                new JobControl(
+                        isPaused,
+                        resumed,
+                        triggered,
+                        triggerHeaders,
+                        record.attempts().getFirst().token());
         };
     }
 

@@ -25,7 +25,8 @@ final class JobFitness {
 
     /** Also remembers this member's attempts, which the record soon drops. */
     long of(JobRecord record, boolean isReady) {
-        for (Attempt attempt : record.attempts().reversed()) if (attempt.member().equals(self)) remember(attempt);
+        for (Attempt attempt : record.attempts().reversed())
+            if (attempt.member().equals(self)) remember(attempt);
         failedHere.retainAll(record.retries().stream().map(Retry::scheduled).toList());
         Retry retry = record.retries().isEmpty() ? null : record.retries().getFirst();
         boolean repeatsHere = retry != null && retry.due() <= record.next() && failedHere.contains(retry.scheduled());

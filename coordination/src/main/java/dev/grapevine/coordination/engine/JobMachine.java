@@ -240,12 +240,12 @@ public final class JobMachine {
         }
         if (claimed.isRunning()) notBeforeNanos = group.nowNanos + YIELD_NANOS;
         else if (stored.equals(unclaimed)) // this node's clock may be ahead of the others
-            notBeforeNanos = group.nowNanos
-                    + Math.clamp(
-                                    Math.min(Math.abs(group.epochMillis - now), policy.due(stored, control, now) - now),
-                                    1,
-                                    GroupClock.MAX_SKEW_MILLIS)
-                            * NANOS_PER_MILLI;
+        notBeforeNanos = group.nowNanos
+                + Math.clamp(
+                                Math.min(Math.abs(group.epochMillis - now), policy.due(stored, control, now) - now),
+                                1,
+                                GroupClock.MAX_SKEW_MILLIS)
+                        * NANOS_PER_MILLI;
         if (stored.equals(unclaimed)) release();
         else finish(unclaimed);
     }

@@ -79,7 +79,12 @@ public record JobPolicy(
                     .map(retry -> new Retry(retry.scheduled(), retry.isTriggered(), retry.number(), now))
                     .toList();
         boolean isOldTrigger = !record.exists() && control.triggered() < now - misfireThreshold;
-        return record(cursor, isOldTrigger ? control.triggered() : record.triggered(), retries, record.attempts(), record.failure());
+        return record(
+                cursor,
+                isOldTrigger ? control.triggered() : record.triggered(),
+                retries,
+                record.attempts(),
+                record.failure());
     }
 
     /** Applies the misfire policy. */
@@ -161,7 +166,9 @@ public record JobPolicy(
                     of.number() + 1,
                     now + Backoff.delay(retryDelay, of.number() - 1L, MAX_BACKOFF_FACTOR * retryDelay)));
         retries.sort(Comparator.comparingLong(Retry::due));
-        String failure = outcome == Outcome.SUCCEEDED ? "" : isFinal ? attempts.getFirst().describe() : record.failure();
+        String failure = outcome == Outcome.SUCCEEDED
+                ? ""
+                : isFinal ? attempts.getFirst().describe() : record.failure();
         return record(record.cursor(), record.triggered(), retries, attempts, failure);
     }
 

@@ -20,7 +20,13 @@ import java.util.List;
  * @param failure the last final outcome, for people; empty if that was a success
  */
 public record JobRecord(
-        String schedule, long cursor, long next, long triggered, List<Retry> retries, List<Attempt> attempts, String failure)
+        String schedule,
+        long cursor,
+        long next,
+        long triggered,
+        List<Retry> retries,
+        List<Attempt> attempts,
+        String failure)
         implements Encodable {
     /** A time after all others. */
     public static final long NEVER = 1L << 48;

@@ -86,7 +86,8 @@ final class RegisterReads {
                 : group.view.tree().node(group.self);
         Answers answers = new Answers(self == null ? group.ownPosition() : self.subtree(), some -> {
             some.cancel();
-            onDone.accept(new ReadDone(request.id(), some.members.reported(), some.survey.clocks(), some.survey.fitness()));
+            onDone.accept(
+                    new ReadDone(request.id(), some.members.reported(), some.survey.clocks(), some.survey.fitness()));
         });
         if (self != null) answers.ask(self.children(), request.written(), request.keys(), request.subtreeMillis());
         answers.add(group.ownPosition(), new Survey(Clocks.of(group.epochMillis), fitness));

@@ -51,7 +51,8 @@ final class TokenBuckets {
         long costNanos = charge.tokens() * perToken;
         if (costNanos > availableNanos) return new ChargeResult(availableNanos / perToken, costNanos - availableNanos);
         // Under a raised ceiling, what is left counts as having returned already.
-        long sinceNanos = level.ceilingNanos > charge.capacityNanos() ? nowNanos - availableNanos + costNanos : nowNanos;
+        long sinceNanos =
+                level.ceilingNanos > charge.capacityNanos() ? nowNanos - availableNanos + costNanos : nowNanos;
         return put(charge.key(), level.debtNanos + costNanos, perToken, sinceNanos, nowNanos)
                 ? new ChargeResult((availableNanos - costNanos) / perToken, 0)
                 : ChargeResult.NO_ROOM;

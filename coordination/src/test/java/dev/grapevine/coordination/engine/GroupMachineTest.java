@@ -95,8 +95,8 @@ class GroupMachineTest {
                         new GroupMessage.ReadDone(1, BitSet.valueOf(new long[] {2}), Clocks.of(5), 9),
                         new GroupMessage.HandedOver(BitSet.valueOf(new long[] {5})),
                         new GroupMessage.Wanted(1),
- new GroupMessage.TakeDirectly(5, SECOND, new Charge(7, SECOND, 10, 1)),
- new GroupMessage.Definition("j/j", "b", "daily"),
+                        new GroupMessage.TakeDirectly(5, SECOND, new Charge(7, SECOND, 10, 1)),
+                        new GroupMessage.Definition("j/j", "b", "daily"),
                         new GroupMessage.Granted(1, 1))));
         SplittableRandom random = new SplittableRandom(1);
         int rejected = 0;
@@ -128,7 +128,8 @@ class GroupMachineTest {
     void anOwnerWaitsForEveryMemberAndNamesTheSilentOne() {
         GroupMachine machine = machine();
         List<ChargeResult> results = new ArrayList<>();
-        machine.limits().take(new Charge(7, SECOND, 10, 1), false, 60 * SECOND, (result, isFallback) -> results.add(result));
+        machine.limits()
+                .take(new Charge(7, SECOND, 10, 1), false, 60 * SECOND, (result, isFallback) -> results.add(result));
         machine.end();
         for (int second = 1; second <= 22; second++) machine.begin(VIEW, second * SECOND, 0);
         machine.onRequest("b", new Frame(2, 0, 1, List.of(new GroupMessage.Synced())));

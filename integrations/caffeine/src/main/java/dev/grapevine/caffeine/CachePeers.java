@@ -90,7 +90,8 @@ final class CachePeers implements AutoCloseable {
 
     /** Clears the cache, unless the loss of this member has done that already. */
     synchronized void onMissedEvictions(String member) {
-        if (!failed.contains(member) && !removed.containsKey(member)) clear("some from " + member + " have not arrived");
+        if (!failed.contains(member) && !removed.containsKey(member))
+            clear("some from " + member + " have not arrived");
     }
 
     synchronized void clear(String reason) {
@@ -201,7 +202,8 @@ final class CachePeers implements AutoCloseable {
     }
 
     private boolean mayHavePeers() {
-        return !removed.isEmpty() || peers.stream().anyMatch(peer -> !peer.equals(node.name()) && !crashes.contains(peer));
+        return !removed.isEmpty()
+                || peers.stream().anyMatch(peer -> !peer.equals(node.name()) && !crashes.contains(peer));
     }
 
     private void updateDoubts() {

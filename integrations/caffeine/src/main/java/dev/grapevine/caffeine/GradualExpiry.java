@@ -77,7 +77,8 @@ final class GradualExpiry {
         ticks = 0;
         if (partsOwed > 0) partsOwed--;
         boolean endsPass = ++partsSinceChange % PARTS == 0 && partsSinceChange > PARTS;
-        if (endsPass && (ticksPerPart < MAX_TICKS_PER_PART || doubts.stream().allMatch(Doubt::fades))) ticksPerPart *= 2;
+        if (endsPass && (ticksPerPart < MAX_TICKS_PER_PART || doubts.stream().allMatch(Doubt::fades)))
+            ticksPerPart *= 2;
         part = (part + 1) % PARTS;
         return part;
     }

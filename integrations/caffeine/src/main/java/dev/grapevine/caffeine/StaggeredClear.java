@@ -39,7 +39,9 @@ final class StaggeredClear implements AutoCloseable {
             LOG.debug("cache {}: nothing to clear, although {}", name, reason);
             return;
         }
-        long rank = others.stream().filter(other -> other.compareTo(node.name()) < 0).count();
+        long rank = others.stream()
+                .filter(other -> other.compareTo(node.name()) < 0)
+                .count();
         long offset = Integer.toUnsignedLong(name.hashCode() * 0x9E3779B9) * WINDOW_MILLIS >>> 32;
         long delay = (offset + rank * WINDOW_MILLIS / (others.size() + 1)) % WINDOW_MILLIS;
         timer = node.every(Duration.ofMillis(delay + 1), () -> run(reason));

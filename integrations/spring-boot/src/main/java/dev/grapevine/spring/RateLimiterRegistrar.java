@@ -38,11 +38,14 @@ record RateLimiterRegistrar(Environment environment) implements ImportBeanDefini
             Grapevine node,
             CoordinationProperties properties,
             ApplicationContext context) {
-        CoordinationProperties.Limit limit = Objects.requireNonNull(properties.rateLimits().get(name));
+        CoordinationProperties.Limit limit =
+                Objects.requireNonNull(properties.rateLimits().get(name));
         boolean needsBean = !limit.failOpen() || !context.containsBean("grapevineCoordination"); // the user's own
         Coordination group = needsBean
                 ? bean.getObject()
-                : new GroupFactory(node, properties, context).openWithoutQuorum().orElseGet(bean::getObject);
+                : new GroupFactory(node, properties, context)
+                        .openWithoutQuorum()
+                        .orElseGet(bean::getObject);
         try {
             return group.rateLimiter(name, limit.toRateLimit());
         } catch (IllegalArgumentException e) {

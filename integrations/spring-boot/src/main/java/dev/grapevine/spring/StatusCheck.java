@@ -33,7 +33,8 @@ final class StatusCheck {
     /** Returns whether nothing is wrong with the service, except perhaps that its web server does not answer. */
     static boolean passesButForServer(Service service) {
         return service.checks().stream()
-                .allMatch(check -> check.health() == Health.PASSING || check.id().equals(SERVER));
+                .allMatch(
+                        check -> check.health() == Health.PASSING || check.id().equals(SERVER));
     }
 
     /** @param status as returned by {@link #parse} */

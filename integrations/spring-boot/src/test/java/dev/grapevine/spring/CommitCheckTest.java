@@ -157,8 +157,7 @@ class CommitCheckTest {
             Lease lease = group().lock("a").acquire(LONG).join();
             var binding = lease.bindToCurrentThread();
             try (binding) {
-                assertThatThrownBy(() -> inTransaction(this::writeAndGetCutOff))
-                        .isInstanceOf(LeaseLostException.class);
+                assertThatThrownBy(() -> inTransaction(this::writeAndGetCutOff)).isInstanceOf(LeaseLostException.class);
             }
             assertThat(committed()).isEmpty();
         });
@@ -212,7 +211,8 @@ class CommitCheckTest {
     @Test
     void itNeedsSpringsTransactions() {
         application
-                .withClassLoader(new FilteredClassLoader("org.springframework.transaction.ConfigurableTransactionManager"))
+                .withClassLoader(
+                        new FilteredClassLoader("org.springframework.transaction.ConfigurableTransactionManager"))
                 .run(context -> assertThat(context).doesNotHaveBean(CommitCheck.class));
     }
 }

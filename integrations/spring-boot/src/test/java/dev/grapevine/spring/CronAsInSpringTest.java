@@ -29,7 +29,6 @@ import org.springframework.scheduling.support.CronExpression;
 
 /** Compares {@link Schedule#cron} with Spring's own parser. {@link Outcome} lists every way in which they may differ. */
 class CronAsInSpringTest {
-    private static final int EXPRESSIONS = Integer.getInteger("grapevine.cron.expressions", 3_000);
     private static final List<String> MONTHS =
             List.of("JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC");
     private static final List<String> WEEKDAYS = List.of("MON", "TUE", "WED", "THU", "FRI", "SAT", "SUN");
@@ -64,9 +63,19 @@ class CronAsInSpringTest {
     @Test
     @Tag("slow")
     void randomExpressionsGiveSpringsTimesOrAreRefused() {
+        compare(400);
+    }
+
+    @Test
+    @Tag("nightly")
+    void soDoThousands() {
+        compare(Integer.getInteger("grapevine.cron.expressions", 5_000));
+    }
+
+    private void compare(int expressions) {
         Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
         List<String> faults = new ArrayList<>();
-        for (int i = 0; i < EXPRESSIONS; i++) {
+        for (int i = 0; i < expressions; i++) {
             String text = expression();
             Schedule ours;
             ZoneId zone = ZoneId.of(pick(ZONES));
@@ -74,7 +83,8 @@ class CronAsInSpringTest {
                 ours = Schedule.cron(text, zone);
             } catch (IllegalArgumentException refusal) {
                 String message = String.valueOf(refusal.getMessage());
-                if (!mayBeRefused(text) && !hasLongStep(text) || !message.contains(text) || message.contains("\n")) faults.add(message);
+                if (!mayBeRefused(text) && !hasLongStep(text) || !message.contains(text) || message.contains("\n"))
+                    faults.add(message);
                 continue;
             }
             if (!CronExpression.isValidExpression(text)) {
@@ -82,7 +92,8 @@ class CronAsInSpringTest {
                 continue;
             }
             Reference spring = Reference.of(text);
-            for (ZonedDateTime start : List.of(nearChange(zone), nearChange(zone), anyTime().atZone(zone))) {
+            for (ZonedDateTime start :
+                    List.of(nearChange(zone), nearChange(zone), anyTime().atZone(zone))) {
                 ZonedDateTime after = start;
                 for (int step = 0; step < 4; step++) {
                     ZonedDateTime next =
@@ -97,7 +108,7 @@ class CronAsInSpringTest {
         }
         assertThat(faults).isEmpty();
         assertThat(counts).containsKeys(Outcome.SKIPPED_TIME_OCCURS, Outcome.REPEATED_TIME_OCCURS_ONCE);
-        assertThat(counts.get(Outcome.SAME)).isGreaterThan(8 * EXPRESSIONS);
+        assertThat(counts.get(Outcome.SAME)).isGreaterThan(8 * expressions);
     }
 
     @ParameterizedTest
@@ -124,10 +135,11 @@ class CronAsInSpringTest {
     private static boolean hasLongStep(String text) {
         List<Integer> longest = List.of(59, 59, 23, 30, 11, 6);
         String[] fields = text.split(" ", -1);
-        return IntStream.range(0, fields.length).anyMatch(field -> Pattern.compile("/(\\d+)")
-                .matcher(fields[field])
-                .results()
-                .anyMatch(step -> Integer.parseInt(step.group(1)) > longest.get(field)));
+        return IntStream.range(0, fields.length)
+                .anyMatch(field -> Pattern.compile("/(\\d+)")
+                        .matcher(fields[field])
+                        .results()
+                        .anyMatch(step -> Integer.parseInt(step.group(1)) > longest.get(field)));
     }
 
     private record Reference(String text, CronExpression spring, boolean isHourly, boolean isInterval) {
@@ -138,7 +150,8 @@ class CronAsInSpringTest {
             return new Reference(text, CronExpression.parse(text), isHourly, isInterval);
         }
 
-        @Nullable ZonedDateTime next(ZonedDateTime after) {
+        @Nullable
+        ZonedDateTime next(ZonedDateTime after) {
             return spring.next(after);
         }
 
@@ -187,7 +200,7 @@ class CronAsInSpringTest {
     private static boolean isUnusual(ZoneOffsetTransition change) {
         return change.getDuration().abs().toHours() != 1
                 || Stream.of(change.getDateTimeBefore(), change.getDateTimeAfter())
-                .anyMatch(time -> time.getHour() == 0 || time.getMinute() != 0);
+                        .anyMatch(time -> time.getHour() == 0 || time.getMinute() != 0);
     }
 
     private static boolean isRepetition(ZonedDateTime time) {
@@ -218,7 +231,8 @@ class CronAsInSpringTest {
     }
 
     private String expression() {
-        Supplier<String> hour = () -> random.nextBoolean() ? pick(List.of("0", "1", "2", "3", "23")) : range(0, 23, List.of());
+        Supplier<String> hour =
+                () -> random.nextBoolean() ? pick(List.of("0", "1", "2", "3", "23")) : range(0, 23, List.of());
         return String.join(
                 " ",
                 field(70, "0", () -> range(0, 59, List.of())),
@@ -269,7 +283,9 @@ class CronAsInSpringTest {
     private String spell(int value, List<String> names) {
         if (value < 1 || value > names.size() || random.nextBoolean())
             return (random.nextInt(10) == 0 ? "0" : "") + value;
-        return random.nextBoolean() ? names.get(value - 1) : names.get(value - 1).toLowerCase(Locale.ROOT);
+        return random.nextBoolean()
+                ? names.get(value - 1)
+                : names.get(value - 1).toLowerCase(Locale.ROOT);
     }
 
     private <T> T pick(List<T> values) {

@@ -219,7 +219,8 @@ class DiscoveryIT {
 
             upstream.set(new CompletableFuture<>());
             awaitChosen(2);
-            await().untilAsserted(() -> assertThat(healthOfOrders()).containsOnly(Service.Health.PASSING, Service.Health.CRITICAL));
+            await().untilAsserted(() ->
+                    assertThat(healthOfOrders()).containsOnly(Service.Health.PASSING, Service.Health.CRITICAL));
             far.services().deregister("orders");
             awaitChosen(8080);
             await().untilAsserted(() -> assertThat(healthOfOrders()).containsExactly(Service.Health.WARNING));

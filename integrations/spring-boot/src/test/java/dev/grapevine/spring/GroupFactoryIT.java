@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.Coordination;
+import dev.grapevine.coordination.RateLimiter;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,5 +42,19 @@ class GroupFactoryIT {
                 .withPropertyValues(property)
                 .run(context -> assertThatThrownBy(() -> context.getBean(Coordination.class))
                         .hasMessageContaining("grapevine.coordination.expected-members: "));
+    }
+
+    @Test
+    void aRateLimitNeedsNeitherASizeNorAnArbiter() {
+        application
+                .withPropertyValues(
+                        "spring.main.cloud-platform=kubernetes",
+                        "grapevine.coordination.rate-limits.logins.permits=1",
+                        "grapevine.coordination.rate-limits.logins.period=1h")
+                .run(context -> {
+                    RateLimiter logins = context.getBean(RateLimiter.class);
+                    assertThat(logins.tryAcquire("ann").join().isAllowed()).isTrue();
+                    assertThat(logins.tryAcquire("ann").join().isAllowed()).isFalse();
+                });
     }
 }

@@ -169,10 +169,12 @@ record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> ex
         for (CoordinationReport answer : answers.values().values())
             for (LockInfo use : answer.locks())
                 if (use.token() != 0 && (request.token() == 0 || request.token() == use.token()))
-                    holdByGroup.merge(use.group(), use, BinaryOperator.maxBy(Comparator.comparingLong(LockInfo::token)));
+                    holdByGroup.merge(
+                            use.group(), use, BinaryOperator.maxBy(Comparator.comparingLong(LockInfo::token)));
         if (holdByGroup.isEmpty() || request.lock().isEmpty())
             throw ManagementException.invalid("no member that responds holds a lock '" + request.lock() + "'"
-                    + (request.token() == 0 ? "" : " with token " + request.token()) + ": 'grapevine locks' lists them");
+                    + (request.token() == 0 ? "" : " with token " + request.token())
+                    + ": 'grapevine locks' lists them");
         if (holdByGroup.size() > 1)
             throw ManagementException.invalid("several groups have a lock '" + request.lock()
                     + "': add --group with one of " + PeerClient.list(holdByGroup.keySet()));

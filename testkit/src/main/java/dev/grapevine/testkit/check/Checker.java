@@ -256,8 +256,8 @@ public final class Checker {
     public Checker find(String knownFault) {
         List<String> names = KnownFault.ALL.stream().map(KnownFault::name).toList();
         if (!names.contains(knownFault))
-            throw new IllegalArgumentException(
-                    "there is no known fault \"" + knownFault + "\": " + (names.isEmpty() ? "all are fixed" : "choose from " + String.join(", ", names)));
+            throw new IllegalArgumentException("there is no known fault \"" + knownFault + "\": "
+                    + (names.isEmpty() ? "all are fixed" : "choose from " + String.join(", ", names)));
         wanted = knownFault;
         return this;
     }

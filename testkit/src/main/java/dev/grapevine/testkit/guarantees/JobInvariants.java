@@ -196,8 +196,9 @@ final class JobInvariants {
                 checks.require(
                         done.contains(run.fact().scheduledMillis())
                                 || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, run.at(), end))
-                                || runs.stream().anyMatch(later -> later.at() >= run.at()
-                                        && Quorums.excusesTwoOwners(history, checks, later.at())),
+                                || runs.stream()
+                                        .anyMatch(later -> later.at() >= run.at()
+                                                && Quorums.excusesTwoOwners(history, checks, later.at())),
                         run.at(),
                         "scheduledMillis=" + run.fact().scheduledMillis(),
                         () -> "no attempt has finished " + run.fact());
@@ -238,7 +239,8 @@ final class JobInvariants {
                     end,
                     JobWorkload.NIGHTLY,
                     () -> "the last run, on " + last.instance() + ", "
-                            + (outcome == Outcome.THREW ? "has thrown" : "was lost or cancelled") + ", and nobody reports that");
+                            + (outcome == Outcome.THREW ? "has thrown" : "was lost or cancelled")
+                            + ", and nobody reports that");
     }
 
     private static void retryGoesElsewhere(History history, Checks checks) {
@@ -253,7 +255,8 @@ final class JobInvariants {
                 Event<Begins> failed = runs.get(i - 1);
                 Event<Begins> retry = runs.get(i);
                 // Once it has failed on others too, they take turns.
-                boolean isFirstFailure = runs.subList(0, i).stream().allMatch(run -> run.instance() == failed.instance());
+                boolean isFirstFailure =
+                        runs.subList(0, i).stream().allMatch(run -> run.instance() == failed.instance());
                 if (isFirstFailure
                         && outcome(ends, failed) != Outcome.DONE
                         && GroupWorkload.hasOtherWorker(history, sessions, failed.instance(), failed.at(), retry.at()))
@@ -282,7 +285,8 @@ final class JobInvariants {
                     run.fact().scheduledMillis() <= missing
                             || recorded != null
                                     && recorded.outcome() != JobStatus.Outcome.SUCCEEDED
-                                    && recorded.scheduledMillis() != before.fact().scheduledMillis()
+                                    && recorded.scheduledMillis()
+                                            != before.fact().scheduledMillis()
                             || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, before.at(), run.at()))
                             || Quorums.excusesTwoOwners(history, checks, run.at()),
                     run.at(),
@@ -321,7 +325,8 @@ final class JobInvariants {
     private static void unreadyMemberTakesNoWork(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         List<Event<GroupWorkload.Ready>> changes = history.events(GroupWorkload.Ready.class);
-        List<Tenure> terms = Tenure.byResource(history, GroupWorkload.LEADER).getOrDefault(GroupWorkload.LEADER, List.of());
+        List<Tenure> terms =
+                Tenure.byResource(history, GroupWorkload.LEADER).getOrDefault(GroupWorkload.LEADER, List.of());
         for (Event<GroupWorkload.Ready> change : changes) {
             Instance member = change.instance();
             double from = change.at() + REACTION_SECONDS;
@@ -336,7 +341,8 @@ final class JobInvariants {
             checks.require(
                     history.events(Begins.class).stream()
                                     .noneMatch(run -> run.instance() == member && run.at() > from && run.at() < to)
-                            && terms.stream().noneMatch(term -> term.owner == member && term.from < to && term.to > from),
+                            && terms.stream()
+                                    .noneMatch(term -> term.owner == member && term.from < to && term.to > from),
                     from,
                     member.toString(),
                     () -> member + " is not ready, and starts a run or leads while another could");

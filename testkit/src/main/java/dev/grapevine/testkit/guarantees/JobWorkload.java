@@ -92,7 +92,9 @@ final class JobWorkload implements Workload {
             List<JobStatus.Run> runs = job.runs();
             if (job.name().equals(ONCE) && runs.size() > 1 && runs.getFirst().fencingToken() == run.fencingToken())
                 instance.record(new Follows(
-                        run.fencingToken(), runs.get(1).scheduledTime().toEpochMilli(), runs.get(1).outcome()));
+                        run.fencingToken(),
+                        runs.get(1).scheduledTime().toEpochMilli(),
+                        runs.get(1).outcome()));
         }
     }
 
@@ -119,7 +121,9 @@ final class JobWorkload implements Workload {
             if (instance.random().nextInt(4) == 0)
                 instance.after(
                         instance.random().nextDouble(15),
-                        () -> instance.call(new Cancel(), () -> GroupWorkload.group(instance).jobs().cancel(NIGHTLY)));
+                        () -> instance.call(
+                                new Cancel(),
+                                () -> GroupWorkload.group(instance).jobs().cancel(NIGHTLY)));
         }
     }
 

@@ -249,7 +249,8 @@ final class LifecycleInvariants {
             for (Event<TopicWorkload.Published> published : history.events(TopicWorkload.Published.class))
                 if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
                     if (handedOver.contains(published.fact().message())
-                            || !(TopicInvariants.excusesEviction(history, checks) || TopicInvariants.wasDroppedAsOld(history, published)))
+                            || !(TopicInvariants.excusesEviction(history, checks)
+                                    || TopicInvariants.wasDroppedAsOld(history, published)))
                         check.accept(published.fact().message(), published.at());
         }
     }

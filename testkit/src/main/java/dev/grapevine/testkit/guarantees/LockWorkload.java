@@ -40,7 +40,9 @@ final class LockWorkload implements Workload {
             // A stage that has timed out does not run, so nobody gets a lease that is granted later.
             DistributedLock lock = GroupWorkload.group(instance).lock(QUICK);
             Duration timeout = RpcWorkload.seconds(QUICK_TIMEOUT);
-            (random.nextBoolean() ? lock.acquire(timeout).thenAccept(Lease::release) : lock.withLock(timeout, lease -> {}))
+            (random.nextBoolean()
+                            ? lock.acquire(timeout).thenAccept(Lease::release)
+                            : lock.withLock(timeout, lease -> {}))
                     .orTimeout(random.nextInt(1_000), TimeUnit.MICROSECONDS);
         } else if (random.nextInt(3) == 0) acquire(instance, QUICK, QUICK_TIMEOUT, 0.01);
         else if (random.nextBoolean())

@@ -174,8 +174,10 @@ final class TopicInvariants {
     /** Returns whether a publisher has dropped a message after a jump of its clock, and has reported a loss. */
     static boolean wasDroppedAsOld(History history, Event<TopicWorkload.Published> published) {
         return history.events(Lifecycle.ClockJumped.class).stream()
-                .filter(jump -> jump.instance().pod().machine() == published.instance().pod().machine())
-                .filter(jump -> jump.at() >= published.at() && jump.fact().toMillis() > jump.fact().fromMillis())
+                .filter(jump -> jump.instance().pod().machine()
+                        == published.instance().pod().machine())
+                .filter(jump -> jump.at() >= published.at()
+                        && jump.fact().toMillis() > jump.fact().fromMillis())
                 .anyMatch(jump -> history.events(TopicWorkload.Lost.class).stream()
                         .anyMatch(loss -> loss.instance() == published.instance()
                                 && loss.fact().topic().equals(published.fact().topic())
