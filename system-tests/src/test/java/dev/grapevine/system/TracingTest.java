@@ -141,7 +141,12 @@ class TracingTest {
         Map<String, Supplier<CompletableFuture<?>>> operations = Map.of(
                 "request", () -> price(0).request("node-1", ""),
                 "publish", () -> topic(0, "t").publish("").thenCompose(sent -> sent.deliveredToAll(ofSeconds(5))),
-                "put", () -> cluster.node(0).state().lwwMap("m", Codec.STRING).put("k", "v").thenCompose(WriteResult::replicatedToAll),
+                "put",
+                        () -> cluster.node(0)
+                                .state()
+                                .lwwMap("m", Codec.STRING)
+                                .put("k", "v")
+                                .thenCompose(WriteResult::replicatedToAll),
                 "lock", () -> group(0).lock("l").acquire(ofSeconds(5)).thenCompose(Lease::release),
                 "limit", () -> limiter.tryAcquire("ann"),
                 "trigger", () -> jobs(0).trigger("report"),

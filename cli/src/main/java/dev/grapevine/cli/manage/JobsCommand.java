@@ -19,7 +19,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "jobs",
         description = "Show the last and next runs of scheduled jobs; trigger, pause, resume and cancel them.",
-        subcommands = {JobsCommand.Trigger.class, JobsCommand.Pause.class, JobsCommand.Resume.class, JobsCommand.Cancel.class},
+        subcommands = {
+            JobsCommand.Trigger.class,
+            JobsCommand.Pause.class,
+            JobsCommand.Resume.class,
+            JobsCommand.Cancel.class
+        },
         footer = {"  grapevine jobs --addr 10.0.0.5:7946", "  grapevine jobs invoices --json"})
 public final class JobsCommand extends CoordinationCommand {
     private static final Duration OVERDUE = Duration.ofSeconds(10); // longer than a failover

@@ -107,7 +107,8 @@ public final class CheckCommand extends ReportingCommand {
     public Integer call() throws IOException {
         CheckCommand.class.getClassLoader().setPackageAssertionStatus("dev.grapevine", true); // the costly ones too
         Checker checker = new Checker().workload(CacheWorkload.NAME, CacheWorkload::new);
-        if (only.contains(TicketWorkload.NAME) || plan != null && List.of(plan.split("\\s+")).contains(TicketWorkload.NAME))
+        if (only.contains(TicketWorkload.NAME)
+                || plan != null && List.of(plan.split("\\s+")).contains(TicketWorkload.NAME))
             checker.workload(TicketWorkload.NAME, TicketWorkload::new).invariant(TicketWorkload.SOLD_ONCE);
         if (listsParts) {
             Page page = new Page("The parts of a history");

@@ -33,12 +33,7 @@ class CheckCommandTest {
     void aFailureHasATimelineAndItsCommand(@TempDir Path folder) {
         Path report = folder.resolve("check.html");
 
-        assertThat(check(
-                        1,
-                        "--replay",
-                        "seed=1 members=2 tickets partition(2,5,1)",
-                        "--report",
-                        report.toString()))
+        assertThat(check(1, "--replay", "seed=1 members=2 tickets partition(2,5,1)", "--report", report.toString()))
                 .contains("sold-once is violated", "Sold", "--replay 'seed=1 members=2");
         assertThat(report).content().contains("sold-once");
     }

@@ -7,7 +7,7 @@ import dev.grapevine.NodeState;
 import dev.grapevine.ReplicationResult;
 import dev.grapevine.Subscription;
 import dev.grapevine.WriteResult;
-import dev.grapevine.caffeine.Doubt.Cause;
+import dev.grapevine.caffeine.StalenessRisk.Cause;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -22,7 +22,7 @@ import java.util.Set;
 /**
  * Knows which members have a cache, from their node state, and what it means to lose one. The evictions that it had not
  * sent by then are covered by one clear. If it has {@linkplain Crashes crashed}, that is all. Otherwise it may run on
- * behind a partition, which is a {@link Doubt} under which entries expire. Thread-safe.
+ * behind a partition, which is a {@link StalenessRisk} under which entries expire. Thread-safe.
  */
 final class CachePeers implements AutoCloseable {
     /** The key in node state of {@link ClusterCache#announceApplication}. */
@@ -35,7 +35,7 @@ final class CachePeers implements AutoCloseable {
     private final Grapevine node;
     private final NodeState<String> state;
     private final String key;
-    private final String removedKey; // in the node state while this node doubts a removed member
+    private final String removedKey; // in the node state while a removed member may still run
     private final StaggeredClear clear;
     private final GradualExpiry expiry;
     private final List<Subscription> subscriptions;
@@ -46,9 +46,9 @@ final class CachePeers implements AutoCloseable {
     private final Set<String> peers = new HashSet<>();
     private final Set<String> unconfirmed = new HashSet<>(); // silent since this cache was opened, and may have it too
     private final Set<String> failed = new HashSet<>(); // and cleared for
-    private final SequencedMap<String, Long> removed = new LinkedHashMap<>(); // with the tick that ends the doubt
+    private final SequencedMap<String, Long> removed = new LinkedHashMap<>(); // with the tick that ends the risk
     private final Set<String> reporters = new HashSet<>(); // the others that have the removedKey
-    private Set<Doubt> doubts = Set.of();
+    private Set<StalenessRisk> risks = Set.of();
     private boolean isOutside;
     private boolean isIsolated;
     private boolean isReporting;
@@ -118,7 +118,7 @@ final class CachePeers implements AutoCloseable {
     private synchronized void onCrashReport(NodeState.Change<String> change) {
         if (change.value() == null) return;
         crashes.onReport(change.value());
-        updateDoubts();
+        updateRisks();
     }
 
     private synchronized void onRemovalReport(NodeState.Change<String> change) {
@@ -150,7 +150,7 @@ final class CachePeers implements AutoCloseable {
             case LEFT, REAPED -> onGone(change, hadCrashed);
             case JOINED, UPDATED, SUSPECTED, REFUTED -> failed.remove(name); // a slow listener may skip its return
         }
-        updateDoubts();
+        updateRisks();
     }
 
     private void onFailed(String name) {
@@ -161,7 +161,7 @@ final class CachePeers implements AutoCloseable {
         String name = change.member().name();
         Member before = change.before();
         boolean isCleared = failed.remove(name) || wasRemoved;
-        updateDoubts(); // first, since a clear makes the last pass of the expiry needless
+        updateRisks(); // first, since a clear makes the last pass of the expiry needless
         if (before == null || before.generation() == change.member().generation()) clear(name + " is back");
         else if (!isCleared && before.status() != Status.LEFT) clear(name + " has restarted");
     }
@@ -189,7 +189,7 @@ final class CachePeers implements AutoCloseable {
         if (checksHealth) onHealth(node.health()); // which calls the checks of other features, so not under this lock
         synchronized (this) {
             removed.values().removeIf(end -> end < ticks);
-            updateDoubts();
+            updateRisks();
         }
         expiry.tick();
     }
@@ -206,8 +206,8 @@ final class CachePeers implements AutoCloseable {
                 || peers.stream().anyMatch(peer -> !peer.equals(node.name()) && !crashes.contains(peer));
     }
 
-    private void updateDoubts() {
-        Set<Doubt> current = new HashSet<>();
+    private void updateRisks() {
+        Set<StalenessRisk> current = new HashSet<>();
         int crashed = 0;
         int silent = 0;
         for (String name : failed) {
@@ -215,20 +215,20 @@ final class CachePeers implements AutoCloseable {
             if (crashes.contains(name)) crashed += weight;
             else {
                 silent += weight;
-                current.add(new Doubt(Cause.SILENT, name));
+                current.add(new StalenessRisk(Cause.SILENT, name));
             }
         }
         lacksHalf = silent > 0 && 2 * silent >= peers.size() - crashed;
-        for (String name : removed.keySet()) current.add(new Doubt(Cause.REMOVED, name));
-        if (!failed.containsAll(reporters)) current.add(new Doubt(Cause.REPORTED, node.name()));
-        if (isOutside || isIsolated) current.add(new Doubt(Cause.CUT_OFF, node.name()));
+        for (String name : removed.keySet()) current.add(new StalenessRisk(Cause.REMOVED, name));
+        if (!failed.containsAll(reporters)) current.add(new StalenessRisk(Cause.REPORTED, node.name()));
+        if (isOutside || isIsolated) current.add(new StalenessRisk(Cause.CUT_OFF, node.name()));
         // A node that was cut off clears its cache when it is back, or gets the evictions from the topic.
-        if (doubts.stream()
-                .anyMatch(doubt -> !current.contains(doubt)
-                        && doubt.cause() != Cause.CUT_OFF
-                        && !crashes.contains(doubt.member()))) expiry.expireAll();
-        doubts = current;
-        expiry.setDoubts(current);
+        if (risks.stream()
+                .anyMatch(risk ->
+                        !current.contains(risk) && risk.cause() != Cause.CUT_OFF && !crashes.contains(risk.member())))
+            expiry.expireAll();
+        risks = current;
+        expiry.setRisks(current);
         if (isReporting == removed.isEmpty()) {
             isReporting = !isReporting;
             if (isReporting) state.put(removedKey, "");

@@ -24,9 +24,9 @@ final class GradualExpiry {
     private final EvictionClock clock;
     private final int salt;
 
-    private Set<Doubt> doubts = Set.of();
+    private Set<StalenessRisk> risks = Set.of();
     private boolean isLogged;
-    private int partsOwed; // for doubts that have ended
+    private int partsOwed; // for risks that have ended
     private int part; // never reset, so that frequent changes starve no key
     private int partsSinceChange;
     private int ticksPerPart = 1;
@@ -39,14 +39,14 @@ final class GradualExpiry {
         this.clock = clock;
     }
 
-    synchronized void setDoubts(Set<Doubt> current) {
-        if (current.equals(doubts)) return;
-        doubts = Set.copyOf(current);
+    synchronized void setRisks(Set<StalenessRisk> current) {
+        if (current.equals(risks)) return;
+        risks = Set.copyOf(current);
         partsSinceChange = 0;
         ticksPerPart = 1;
     }
 
-    /** Drops each entry, and each load that is under way, once more within 30 s. Call it when the doubts change. */
+    /** Drops each entry, and each load that is under way, once more within 30 s. Call it when the risks change. */
     synchronized void expireAll() {
         clock.clear();
         partsOwed = PARTS;
@@ -64,20 +64,20 @@ final class GradualExpiry {
 
     /** Returns -1 if none is due. */
     private synchronized int nextPart() {
-        if (isLogged == doubts.isEmpty()) {
+        if (isLogged == risks.isEmpty()) {
             isLogged = !isLogged;
             if (isLogged)
                 LOG.warn(
                         "cache {}: entries expire early, since evictions may be missed: {}",
                         name,
-                        doubts.iterator().next());
-            else LOG.info("cache {}: evictions are no longer in doubt", name);
+                        risks.iterator().next());
+            else LOG.info("cache {}: entries no longer expire early", name);
         }
-        if ((doubts.isEmpty() && partsOwed == 0) || ++ticks < ticksPerPart) return -1;
+        if ((risks.isEmpty() && partsOwed == 0) || ++ticks < ticksPerPart) return -1;
         ticks = 0;
         if (partsOwed > 0) partsOwed--;
         boolean endsPass = ++partsSinceChange % PARTS == 0 && partsSinceChange > PARTS;
-        if (endsPass && (ticksPerPart < MAX_TICKS_PER_PART || doubts.stream().allMatch(Doubt::fades)))
+        if (endsPass && (ticksPerPart < MAX_TICKS_PER_PART || risks.stream().allMatch(StalenessRisk::fades)))
             ticksPerPart *= 2;
         part = (part + 1) % PARTS;
         return part;

@@ -5,7 +5,7 @@ package dev.grapevine.caffeine;
  *
  * @param member whom it is about; this node for {@code CUT_OFF} and {@code REPORTED}
  */
-record Doubt(Cause cause, String member) {
+record StalenessRisk(Cause cause, String member) {
     enum Cause {
         /** The member has failed, and nothing shows that its process has ended. */
         SILENT,
