@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Input;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
@@ -14,6 +16,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.SelfChanged;
+import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.rpc.RpcChannel.TimerTask;
@@ -44,6 +47,9 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     /** The handler that every node has, through which members answer an operator together. */
     public static final String MANAGEMENT_HANDLER = "grapevine/management";
+
+    /** A coordination group also calls failed members: its ring decides who takes part, and one in quarantine has a lease. */
+    private static final String GROUP_HANDLER_PREFIX = "grapevine/group/";
 
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
     private static final long SWEEP_NANOS = 1_000_000_000;
@@ -126,7 +132,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Member member = context.member(request.member());
         if (member == null)
             throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + request.member());
-        if (!member.isLive()) {
+        if (!member.isLive() && (member.status() == Status.LEFT || !request.handler().startsWith(GROUP_HANDLER_PREFIX))) {
             effects.add(new Effect.Complete<>(command, new Result(RpcStatus.MEMBER_GONE, NO_BYTES)));
             return;
         }
@@ -135,6 +141,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         if (!toSelf && (channel == null || channel.peerSession.generation() < member.generation()))
             channel =
                     openChannel(member.name(), new Session(member.generation(), 0), member.address(), context, effects);
+        if (channel != null && !member.isLive()) channel.resume();
         int bytes = request.payload().length + request.headers().length;
         if (channel != null && !hasRoom(channel, bytes, capacityBytes))
             throw new CommandRejectedException(
@@ -330,6 +337,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         if (channel == null || !channel.peerSession.matches(remoteSession))
             channel = openChannel(peer, remoteSession, from, context, effects);
         channel.peerSession = remoteSession;
+        if (member != null && !member.isLive()) channel.resume(); // it runs, and may wait for a response
         // A connection that was opened before a dual-stack member swapped its addresses still names the other one.
         channel.moveTo(member != null && member.hasAddress(from) ? member.address() : from);
         if (!message.to().matches(channel.session)) { // tells the peer our new session

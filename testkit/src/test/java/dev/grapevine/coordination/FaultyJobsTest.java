@@ -189,6 +189,25 @@ class FaultyJobsTest {
         }
     }
 
+    /** The others list it as failed, while the ring, which does not ask them, gives it a lease. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aMemberInQuarantineHoldsUpNoJob(SimulatedCluster cluster) {
+        List<Start> starts = deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT, start -> {});
+        for (int flap = 0; flap < 9 && cluster.node(0).member("node-2").orElseThrow().isLive(); flap++) {
+            cluster.pause(2);
+            cluster.eventually("it has failed", ofSeconds(30), () -> !cluster.node(0).member("node-2").orElseThrow().isLive());
+            cluster.runFor(ofSeconds(1));
+            cluster.resume(2);
+            cluster.runFor(ofSeconds(5));
+        }
+        starts.clear();
+
+        cluster.runFor(ofSeconds(10));
+
+        assertThat(cluster.node(0).member("node-2").orElseThrow().isLive()).isFalse();
+        assertThat(starts).hasSize(10);
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void occurrencesThatAreSkippedInAPauseOrForBeingLateAreRecordedAndReported(SimulatedCluster cluster) {
         AtomicInteger seconds = new AtomicInteger();
