@@ -2,11 +2,17 @@
 groups:
   - name: grapevine-health
     rules:
-      # A node reports a single loss for only 40 s, and a failed job until its next success, which would be over before an alert fires.
+      # A node reports a single loss for only 40 s, which would be over before an alert fires.
+      # It reports a failed job until the next success, which may come before any scrape, so that is read from a counter.
       - record: reason:grapevine_unhealthy:recent
         expr: >
           grapevine_unhealthy > 0
-          or max_over_time(grapevine_unhealthy{reason=~"messages_lost|state_set_aside|decoding_failed|listener_stalled|operation_failing|job_failing"}[2m]) > 0
+          or max_over_time(grapevine_unhealthy{reason=~"messages_lost|state_set_aside|decoding_failed|listener_stalled|operation_failing"}[2m]) > 0
+          or label_replace(label_replace(
+            sum without (name) (
+              increase(grapevine_job_failures_total[2m]) > 0
+              or (grapevine_job_failures_total unless grapevine_job_failures_total offset 2m)),
+            "feature", "coordination", "", ""), "reason", "job_failing", "", "")
 
       - alert: GrapevineNodeUnhealthy
         expr: reason:grapevine_unhealthy:recent{feature="node"}

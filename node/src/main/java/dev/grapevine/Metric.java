@@ -136,6 +136,7 @@ public enum Metric {
             "Runs of scheduled jobs on this node, and those of others that it found `lost`",
             "name",
             "outcome"),
+    JOB_FAILURES(Type.COUNTER, "Final outcomes of a job other than a success, which this node has recorded", "name"),
     JOB_MISFIRES(Type.COUNTER, "Times that a job has skipped occurrences, by its misfire policy or in a pause", "name"),
     RATE_LIMIT_DECISIONS(
             Type.COUNTER,

@@ -103,7 +103,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         COORDINATION_STALLED(Feature.COORDINATION, "grapevine rings --addr ADDRESS"),
         /** A scheduled job has been due for longer than its misfire threshold and 20 s, has been retried for an hour, or waits for clocks that were set back. */
         JOB_OVERDUE(Feature.COORDINATION, "grapevine jobs --addr ADDRESS"),
-        /** A run of a scheduled job on this node takes far longer than usual. */
+        /** A run of a scheduled job on this node takes far longer than usual, or has ignored its cancellation and still runs. */
         JOB_STUCK(Feature.COORDINATION, "jcmd PID Thread.print"),
         /** An occurrence of a scheduled job has failed for good, or was lost, timed out, cancelled or skipped, and no run has succeeded since. */
         JOB_FAILING(Feature.COORDINATION, "grapevine jobs --addr ADDRESS"),

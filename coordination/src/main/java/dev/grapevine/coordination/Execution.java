@@ -13,6 +13,7 @@ final class Execution implements JobRun {
     private final long session;
     private final Cancellation cancellation;
     private volatile boolean hasLostLease;
+    private volatile boolean isAbandoned;
 
     Execution(GroupRunner runner, String job, JobRecord.Attempt attempt, long session) {
         this.runner = runner;
@@ -36,6 +37,15 @@ final class Execution implements JobRun {
 
     private void check() {
         if (isCancelled()) throw new LeaseLostException(this + " of job " + job + " was cancelled", null);
+    }
+
+    /** Notes that the job has gone on without this run. */
+    void abandon() {
+        isAbandoned = true;
+    }
+
+    boolean isAbandoned() {
+        return isAbandoned;
     }
 
     void cancel() {

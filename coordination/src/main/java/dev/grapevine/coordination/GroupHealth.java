@@ -2,6 +2,7 @@ package dev.grapevine.coordination;
 
 import dev.grapevine.NodeHealth;
 import dev.grapevine.coordination.engine.GroupMachine;
+import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,8 @@ import java.util.function.Consumer;
 final class GroupHealth implements NodeHealth.Check {
     /** Longer than a failover takes. */
     static final Duration STALL = Duration.ofSeconds(20);
+
+    private static final Duration ORPHANED = Duration.ofMinutes(1);
 
     private final GroupRunner runner;
     private final Jobs jobs;
@@ -25,7 +28,16 @@ final class GroupHealth implements NodeHealth.Check {
 
     @Override
     public void onSecond() {
-        reasons = runner.apply(this::find);
+        List<NodeHealth.Reason> found = runner.apply(this::find);
+        // If that member has left or been replaced instead, the job may have been retired.
+        runner.apply(machine -> machine.jobs().lateElsewhere(ORPHANED.toMillis())).forEach((job, member) -> {
+            if (runner.node.member(member).filter(last -> last.status() == Status.FAILED).isPresent())
+                found.add(new NodeHealth.Reason(
+                        NodeHealth.Kind.JOB_OVERDUE,
+                        List.of(job),
+                        "job " + job + " is overdue, since " + member + " has failed and no other member runs it"));
+        });
+        reasons = found;
     }
 
     private List<NodeHealth.Reason> find(GroupMachine machine) {

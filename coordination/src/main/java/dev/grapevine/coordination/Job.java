@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,7 @@ public final class Job {
     private final Consumer<Job> onStopped;
     private final JobMachine machine;
     private volatile @Nullable Execution execution; // the latest
+    private final Set<Execution> unfinished = ConcurrentHashMap.newKeySet(); // also those that the job has gone on without
 
     /** Called during an input of the machine. */
     Job(
@@ -110,7 +113,11 @@ public final class Job {
                     e);
         } catch (Error e) {
             end(run, JobRecord.Outcome.FAILED, e.toString());
+            if (!runner.driver.closed().isDone())
+                LOG.warn("{}: job {} has failed in {}: {}", runner.node.name(), name, run, e.toString());
             throw e;
+        } finally {
+            unfinished.remove(run);
         }
     }
 
@@ -134,10 +141,11 @@ public final class Job {
         runner.run(group -> machine.onTaskEnded(run.fencingToken(), outcome, abbreviate(error)));
     }
 
-    private void report(JobRecord.Attempt attempt, long durationNanos) {
+    private void report(JobRecord.Attempt attempt, boolean isFinal, long durationNanos) {
         JobRecord.Outcome outcome = attempt.outcome();
         String word =
                 outcome == JobRecord.Outcome.SUCCEEDED ? "ok" : outcome.name().toLowerCase(Locale.ROOT);
+        if (isFinal && outcome != JobRecord.Outcome.SUCCEEDED) runner.node.meters().record(Metric.JOB_FAILURES, 1, name);
         if (outcome == JobRecord.Outcome.SKIPPED) runner.node.meters().record(Metric.JOB_MISFIRES, 1, name);
         else runner.node.meters().record(Metric.JOB_RUNS, durationNanos / 1e9, name, word);
         if (outcome == JobRecord.Outcome.SUCCEEDED || outcome == JobRecord.Outcome.FAILED)
@@ -162,7 +170,8 @@ public final class Job {
 
     /** Called during an input of the machine. */
     List<NodeHealth.Reason> reasons(JobTable table) {
-        return new JobHealth(name, options, machine, table, runner.ring).reasons();
+        long abandoned = unfinished.stream().filter(Execution::isAbandoned).count();
+        return new JobHealth(name, options, machine, table, runner.ring).reasons(abandoned);
     }
 
     /** Called during an input of the machine. */
@@ -181,6 +190,7 @@ public final class Job {
         public void onStart(JobRecord.Attempt attempt, Acquisition lock, byte[] triggerHeaders) {
             Execution run = new Execution(runner, name, attempt, lock.session());
             execution = run;
+            unfinished.add(run);
             Runnable start = () -> runner.driver.executor().execute(() -> execute(run, triggerHeaders));
             if (ExtensionHost.of(runner.node).arbiterRecords() != null) runner.later(start);
             // With a data directory, the claim survives a crash of all members. Without one the flush fails at once.
@@ -196,7 +206,8 @@ public final class Job {
 
         @Override
         public void onAbandoned() {
-            Execution run = execution;
+            Execution run = Objects.requireNonNull(execution);
+            run.abandon();
             runner.spawn(() -> LOG.warn(
                     "{}: job {} goes on, although {} has ignored its cancellation and still runs",
                     runner.node.name(),
@@ -205,8 +216,8 @@ public final class Job {
         }
 
         @Override
-        public void onOutcome(JobRecord.Attempt attempt, long durationNanos) {
-            runner.later(() -> report(attempt, durationNanos));
+        public void onOutcome(JobRecord.Attempt attempt, boolean isFinal, long durationNanos) {
+            runner.later(() -> report(attempt, isFinal, durationNanos));
         }
     }
 

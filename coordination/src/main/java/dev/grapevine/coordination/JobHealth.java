@@ -20,7 +20,8 @@ record JobHealth(String name, JobOptions options, JobMachine machine, JobTable t
     private static final long MIN_STUCK_MILLIS = Duration.ofMinutes(1).toMillis();
     private static final int STUCK_FACTOR = 5;
 
-    List<Reason> reasons() {
+    /** @param abandoned how many runs have ignored their cancellation, and are still under way */
+    List<Reason> reasons(long abandoned) {
         List<Reason> reasons = new ArrayList<>();
         JobRecord record = table.record(name);
         long stallMillis = GroupHealth.STALL.toMillis();
@@ -36,6 +37,11 @@ record JobHealth(String name, JobOptions options, JobMachine machine, JobTable t
                             Kind.JOB_STUCK,
                             "has been running here for " + machine.runningMillis() / 1_000
                                     + " s, far longer than usual: take a thread dump, and end the run with 'grapevine jobs cancel'"));
+        if (abandoned > 0)
+            reasons.add(reason(
+                    Kind.JOB_STUCK,
+                    "has gone on without runs here that ignore their cancellation (" + abandoned
+                            + "): take a thread dump, and end what they wait for or restart the process"));
         if (table.control(name).isPaused()) return reasons;
         if (table.aheadMillis(machine) > stallMillis)
             reasons.add(

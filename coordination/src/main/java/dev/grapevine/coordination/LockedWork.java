@@ -74,9 +74,10 @@ final class LockedWork<T extends @Nullable Object> {
         LeaseLostException loss = lease.loss(thrown);
         Throwable error = loss == null ? thrown : loss;
         released.thenRun(() -> {
+            boolean isAwaited = result.getNumberOfDependents() > 0;
             if (error == null) result.complete(value);
-            else if (!result.completeExceptionally(error))
-                LOG.warn("{}: work under {} has failed after its caller gave up", runner.node.name(), lease, error);
+            else if (!result.completeExceptionally(error) || !isAwaited)
+                LOG.warn("{}: work under {} has failed, and nobody waits for it", runner.node.name(), lease, error);
         });
     }
 }

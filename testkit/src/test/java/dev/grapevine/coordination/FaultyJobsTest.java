@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Metric;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.JobStatus.Outcome;
@@ -91,6 +92,37 @@ class FaultyJobsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void aFinalFailureIsCountedAlsoIfASuccessFollowsAtOnce(SimulatedCluster cluster) {
+        AtomicInteger counted = new AtomicInteger();
+        AtomicInteger toThrow = new AtomicInteger();
+        deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT.withRetries(1, Duration.ZERO), start -> {
+            if (toThrow.getAndDecrement() > 0) throw new IllegalStateException("no connection");
+        });
+        for (Grapevine node : cluster.nodes())
+            node.meters().onSample(sample -> counted.addAndGet(sample.metric() == Metric.JOB_FAILURES ? 1 : 0));
+
+        for (int attempts : new int[] {1, 2}) {
+            toThrow.set(attempts);
+            cluster.runFor(ofSeconds(4));
+            assertThat(counted).hasValue(attempts - 1);
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aJobThatOnlyACrashedMemberHadIsReportedAndOneThatWasRetiredIsNot(SimulatedCluster cluster) {
+        start(cluster);
+        group(cluster, 2).jobs().schedule("orphaned", EVERY_SECOND, run -> {});
+        Job retired = group(cluster, 1).jobs().schedule("retired", EVERY_SECOND, run -> {});
+        cluster.runFor(ofSeconds(2));
+        retired.stop(Duration.ZERO).join();
+
+        cluster.crash(2);
+        cluster.runFor(ofSeconds(65));
+
+        assertThat(cluster.node(0).health().reason(Kind.JOB_OVERDUE).orElseThrow().affected()).containsExactly("orphaned");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     void aRunThatIgnoresItsTimeoutIsRetriedElsewhereAndItsLateEndChangesNothing(SimulatedCluster cluster) {
         JobOptions options = JobOptions.DEFAULT.withRetries(1, Duration.ZERO).withTimeout(ofSeconds(5));
         List<Boolean> mayCommit = new ArrayList<>();
@@ -102,7 +134,10 @@ class FaultyJobsTest {
         trigger(cluster, 14);
         assertThat(starts).as("the job waits 10 s for the run to stop").hasSize(1);
         assertThat(starts.getFirst().run.isCancelled()).isTrue();
-        cluster.runFor(ofSeconds(15));
+        cluster.runFor(ofSeconds(5));
+        assertThat(reasons(cluster, Kind.JOB_STUCK)).singleElement().asString().contains("ignore their cancellation");
+        cluster.runFor(ofSeconds(10));
+        assertThat(reasons(cluster, Kind.JOB_STUCK)).isEmpty();
 
         assertThat(starts).extracting(Start::member).hasSize(2).doesNotHaveDuplicates();
         assertThat(starts).extracting(start -> start.run.fencingToken()).isSorted();

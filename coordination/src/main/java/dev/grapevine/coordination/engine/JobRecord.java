@@ -118,6 +118,11 @@ public record JobRecord(
         return !attempts.isEmpty() && attempts.getFirst().outcome == Outcome.RUNNING;
     }
 
+    /** Returns whether the occurrence of the latest attempt will be tried again. */
+    boolean awaitsRetry() {
+        return retries.stream().anyMatch(retry -> retry.scheduled == attempts.getFirst().of.scheduled);
+    }
+
     /** Returns for how long members keep it, from the time of its writing. */
     long retentionNanos() {
         long longestMillis = (Register.FOREVER_NANOS - RETENTION_NANOS) / NANOS_PER_MILLI;
