@@ -30,13 +30,18 @@ final class GroupHealth implements NodeHealth.Check {
     public void onSecond() {
         List<NodeHealth.Reason> found = runner.apply(this::find);
         // If that member has left or been replaced instead, the job may have been retired.
-        runner.apply(machine -> machine.jobs().lateElsewhere(ORPHANED.toMillis())).forEach((job, member) -> {
-            if (runner.node.member(member).filter(last -> last.status() == Status.FAILED).isPresent())
-                found.add(new NodeHealth.Reason(
-                        NodeHealth.Kind.JOB_OVERDUE,
-                        List.of(job),
-                        "job " + job + " is overdue, since " + member + " has failed and no other member runs it"));
-        });
+        runner.apply(machine -> machine.jobs().lateElsewhere(ORPHANED.toMillis()))
+                .forEach((job, member) -> {
+                    if (runner.node
+                            .member(member)
+                            .filter(last -> last.status() == Status.FAILED)
+                            .isPresent())
+                        found.add(new NodeHealth.Reason(
+                                NodeHealth.Kind.JOB_OVERDUE,
+                                List.of(job),
+                                "job " + job + " is overdue, since " + member
+                                        + " has failed and no other member runs it"));
+                });
         reasons = found;
     }
 

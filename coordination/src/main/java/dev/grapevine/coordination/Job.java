@@ -45,7 +45,8 @@ public final class Job {
     private final Consumer<Job> onStopped;
     private final JobMachine machine;
     private volatile @Nullable Execution execution; // the latest
-    private final Set<Execution> unfinished = ConcurrentHashMap.newKeySet(); // also those that the job has gone on without
+    private final Set<Execution> unfinished =
+            ConcurrentHashMap.newKeySet(); // also those that the job has gone on without
 
     /** Called during an input of the machine. */
     Job(
@@ -145,7 +146,8 @@ public final class Job {
         JobRecord.Outcome outcome = attempt.outcome();
         String word =
                 outcome == JobRecord.Outcome.SUCCEEDED ? "ok" : outcome.name().toLowerCase(Locale.ROOT);
-        if (isFinal && outcome != JobRecord.Outcome.SUCCEEDED) runner.node.meters().record(Metric.JOB_FAILURES, 1, name);
+        if (isFinal && outcome != JobRecord.Outcome.SUCCEEDED)
+            runner.node.meters().record(Metric.JOB_FAILURES, 1, name);
         if (outcome == JobRecord.Outcome.SKIPPED) runner.node.meters().record(Metric.JOB_MISFIRES, 1, name);
         else runner.node.meters().record(Metric.JOB_RUNS, durationNanos / 1e9, name, word);
         if (outcome == JobRecord.Outcome.SUCCEEDED || outcome == JobRecord.Outcome.FAILED)

@@ -132,7 +132,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Member member = context.member(request.member());
         if (member == null)
             throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + request.member());
-        if (!member.isLive() && (member.status() == Status.LEFT || !request.handler().startsWith(GROUP_HANDLER_PREFIX))) {
+        if (!member.isLive()
+                && (member.status() == Status.LEFT || !request.handler().startsWith(GROUP_HANDLER_PREFIX))) {
             effects.add(new Effect.Complete<>(command, new Result(RpcStatus.MEMBER_GONE, NO_BYTES)));
             return;
         }

@@ -119,7 +119,12 @@ class FaultyJobsTest {
         cluster.crash(2);
         cluster.runFor(ofSeconds(65));
 
-        assertThat(cluster.node(0).health().reason(Kind.JOB_OVERDUE).orElseThrow().affected()).containsExactly("orphaned");
+        assertThat(cluster.node(0)
+                        .health()
+                        .reason(Kind.JOB_OVERDUE)
+                        .orElseThrow()
+                        .affected())
+                .containsExactly("orphaned");
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
@@ -228,9 +233,14 @@ class FaultyJobsTest {
     @GrapevineTest(nodes = 3, seeds = 1)
     void aMemberInQuarantineHoldsUpNoJob(SimulatedCluster cluster) {
         List<Start> starts = deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT, start -> {});
-        for (int flap = 0; flap < 9 && cluster.node(0).member("node-2").orElseThrow().isLive(); flap++) {
+        for (int flap = 0;
+                flap < 9 && cluster.node(0).member("node-2").orElseThrow().isLive();
+                flap++) {
             cluster.pause(2);
-            cluster.eventually("it has failed", ofSeconds(30), () -> !cluster.node(0).member("node-2").orElseThrow().isLive());
+            cluster.eventually(
+                    "it has failed",
+                    ofSeconds(30),
+                    () -> !cluster.node(0).member("node-2").orElseThrow().isLive());
             cluster.runFor(ofSeconds(1));
             cluster.resume(2);
             cluster.runFor(ofSeconds(5));

@@ -138,7 +138,8 @@ public final class JobsCommand extends CoordinationCommand {
 
     @Command(
             name = "cancel",
-            description = "Interrupt the run that is under way. The job goes on within 10 s, without a retry, under a higher fencing token.",
+            description =
+                    "Interrupt the run that is under way. The job goes on within 10 s, without a retry, under a higher fencing token.",
             footer = "  grapevine jobs cancel invoices --addr 10.0.0.5:7946")
     static final class Cancel extends Control {
         Cancel() {

@@ -46,7 +46,8 @@ public final class LocksCommand extends CoordinationCommand {
 
     @Command(
             name = "release",
-            description = "End the hold of a lock. The holder is told, and the next gets a higher fencing token within 10 s.",
+            description =
+                    "End the hold of a lock. The holder is told, and the next gets a higher fencing token within 10 s.",
             footer = "  grapevine locks release invoice-7 --addr 10.0.0.5:7946")
     static final class Release extends WriteCommand {
         @Parameters(paramLabel = "LOCK", description = "The lock's name.")

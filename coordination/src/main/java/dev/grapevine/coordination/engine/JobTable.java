@@ -142,7 +142,8 @@ public final class JobTable {
                     && !has(job)
                     && !control(job).isPaused()
                     && record(job).next() < group.epochMillis - millis
-                    && !group.isMember(latest(key).writer())) writers.put(job, latest(key).writer());
+                    && !group.isMember(latest(key).writer()))
+                writers.put(job, latest(key).writer());
         }
         return writers;
     }
