@@ -84,9 +84,10 @@ public final class DistributedLock {
      * @return fails like {@link #acquire}, with a {@link LeaseLostException} if the lease was lost before the work had ended, and
      *     otherwise with what the work has thrown
      */
+    @SuppressWarnings("NullAway") // the only value of Void
     public CompletableFuture<Void> withLock(Duration timeout, Work work) {
         Objects.requireNonNull(work, "work must not be null");
-        return this.<@Nullable Void>callWithLock(timeout, lease -> {
+        return callWithLock(timeout, lease -> {
             work.run(lease);
             return null;
         });
