@@ -156,10 +156,14 @@ final class ExpiryInvariants {
     }
 
     private static boolean hasReaped(History history, Instance member, Instance other, double from, double to) {
-        var left = new MemberWorkload.Sees(other.pod().name(), MembershipEvent.Kind.LEFT);
-        return history.events(MemberWorkload.Sees.class).stream()
-                .anyMatch(seen ->
-                        seen.instance() == member && seen.fact().equals(left) && seen.at() >= from && seen.at() <= to);
+        boolean isReaped = false;
+        for (Event<MemberWorkload.Sees> seen : history.events(MemberWorkload.Sees.class)) {
+            if (seen.instance() != member || !seen.fact().member().equals(other.name())) continue;
+            if (seen.at() > to || isReaped && seen.at() >= from) break;
+            isReaped = seen.fact().change() == MembershipEvent.Kind.LEFT
+                    || seen.fact().change() == MembershipEvent.Kind.REAPED;
+        }
+        return isReaped;
     }
 
     private static void neverRevived(History history, Checks checks) {
