@@ -38,6 +38,9 @@ final class LifecycleInvariants {
     private static final double SLOW_BYTES_PER_SECOND = 64 << 10;
     private static final double MAX_GROWTH = 1.2;
 
+    /** A member that is not in sync asks the others once a second. */
+    private static final double POLL_SECONDS = 2;
+
     static final List<Invariant> ALL = List.of(
             new Invariant("members-converge", LifecycleInvariants::membersConverge),
             new Invariant("no-operator", LifecycleInvariants::noOperator),
@@ -166,6 +169,11 @@ final class LifecycleInvariants {
         long bytes = history.events(LedgerWorkload.Common.class).stream()
                 .filter(common -> common.instance() == sync.caller())
                 .mapToLong(common -> common.fact().bytes())
+                .sum();
+        // At a cold start, it must also get what the first member in sync has written until it says so.
+        bytes += history.calls(LedgerWorkload.Append.class).stream()
+                .filter(append -> sync.caller().id() < history.setup().members() && append.invokedAt() < POLL_SECONDS)
+                .mapToLong(append -> append.operation().bytes())
                 .sum();
         return !isSlow
                 || transfers * bytes / SLOW_BYTES_PER_SECOND < sync.operation().timeout();
