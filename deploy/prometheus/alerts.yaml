@@ -85,14 +85,14 @@ groups:
         annotations: *reason
 
       - alert: GrapevineCoordinationUnhealthy
-        expr: reason:grapevine_unhealthy:recent{feature="coordination", reason!="definitions_differ"}
+        expr: reason:grapevine_unhealthy:recent{feature="coordination"} unless grapevine_unhealthy{reason="definitions_differ"}
         for: 1m
         labels: {severity: warning}
         annotations: *reason
 
       # Members differ during every rollout that changes a job or a limit.
       - alert: GrapevineCoordinationUnhealthy
-        expr: reason:grapevine_unhealthy:recent{feature="coordination", reason="definitions_differ"}
+        expr: reason:grapevine_unhealthy:recent{reason="definitions_differ"}
         for: 15m
         labels: {severity: warning}
         annotations: *reason

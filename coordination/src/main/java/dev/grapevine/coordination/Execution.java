@@ -1,6 +1,5 @@
 package dev.grapevine.coordination;
 
-import dev.grapevine.Subscription;
 import dev.grapevine.coordination.engine.JobRecord;
 import java.time.Instant;
 import java.util.List;
@@ -26,7 +25,7 @@ final class Execution implements JobRun {
     /** Runs the task on this thread. Returns false if the run was cancelled before. */
     boolean run(Job.Task task) throws Exception {
         if (isCancelled() || !cancellation.enter()) return false;
-        Subscription binding = ThreadBindings.bind(List.of(this::check));
+        Lease.Binding binding = ThreadBindings.bind(List.of(this::check));
         try (binding) {
             task.run(this);
             return true;

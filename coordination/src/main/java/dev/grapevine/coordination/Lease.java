@@ -26,6 +26,14 @@ import org.slf4j.LoggerFactory;
 public final class Lease implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Coordination.class);
 
+    /** Says that a thread works under a lease; see {@link #bindToCurrentThread}. */
+    @FunctionalInterface
+    public interface Binding extends AutoCloseable {
+        /** Ends the binding, but does not release the lease. */
+        @Override
+        void close();
+    }
+
     private enum State {
         HELD,
         LOST,
@@ -127,7 +135,7 @@ public final class Lease implements AutoCloseable {
      *
      * @return closing it, on any thread, ends the binding
      */
-    public Subscription bindToCurrentThread() {
+    public Binding bindToCurrentThread() {
         return ThreadBindings.bind(List.of(this::throwIfLost));
     }
 

@@ -50,7 +50,7 @@ final class LimiterStatistics implements NodeHealth.Check {
     /** Returns the limits that have been declared or used in the last ten minutes, by name. */
     Map<String, String> definitions() {
         Map<String, String> definitions = new TreeMap<>();
-        byName.forEach((name, counts) -> definitions.put(name, counts.limit.toString()));
+        byName.forEach((name, counts) -> definitions.put(name, counts.limit.describeBucket()));
         return definitions;
     }
 

@@ -1,6 +1,5 @@
 package dev.grapevine.coordination;
 
-import dev.grapevine.Subscription;
 import dev.grapevine.coordination.engine.GroupMachine;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,8 +57,8 @@ final class LockedWork<T extends @Nullable Object> {
 
     private @Nullable T call(Lease lease) throws Exception {
         if (!lease.isHeld() || !cancellation.enter()) return null;
-        Subscription inherited = ThreadBindings.bind(callersLeases);
-        Subscription own = lease.bindToCurrentThread();
+        Lease.Binding inherited = ThreadBindings.bind(callersLeases);
+        Lease.Binding own = lease.bindToCurrentThread();
         try (inherited;
                 own) {
             return work.call(lease);

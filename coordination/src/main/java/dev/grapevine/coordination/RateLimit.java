@@ -54,9 +54,13 @@ public record RateLimit(long permits, Duration period, long burst, boolean fails
         return Math.ceilDiv(GroupArguments.positive("period", period), permits);
     }
 
+    /** Returns what the members must agree on. */
+    String describeBucket() {
+        return permits + " per " + GroupArguments.format(period) + (burst == permits ? "" : ", burst " + burst);
+    }
+
     @Override
     public String toString() {
-        return permits + " per " + GroupArguments.format(period) + (burst == permits ? "" : ", burst " + burst)
-                + (failsOpen ? ", fails open" : ", fails closed");
+        return describeBucket() + (failsOpen ? ", fails open" : ", fails closed");
     }
 }

@@ -1,6 +1,5 @@
 package dev.grapevine.coordination;
 
-import dev.grapevine.Subscription;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -11,7 +10,7 @@ final class ThreadBindings {
     private ThreadBindings() {}
 
     /** @return any thread may close it */
-    static Subscription bind(List<Runnable> checks) {
+    static Lease.Binding bind(List<Runnable> checks) {
         List<Runnable> own = CHECKS.get();
         Runnable all = () -> checks.forEach(Runnable::run);
         own.add(all);

@@ -81,8 +81,8 @@ final class NextRelease {
 
         edit(
                 "coordination/engine/Frame",
-                "new GroupMessage.Unknown());",
-                "new GroupMessage.Unknown(), new GroupMessage.New());");
+                "new GroupMessage.Definition(\"\", \"\", \"\"));",
+                "new GroupMessage.Definition(\"\", \"\", \"\"), new GroupMessage.New());");
         edit(
                 "coordination/engine/GroupMessage",
                 "record Sync()",

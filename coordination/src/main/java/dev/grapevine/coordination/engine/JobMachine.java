@@ -3,7 +3,6 @@ package dev.grapevine.coordination.engine;
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Invariant;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -311,7 +310,7 @@ public final class JobMachine {
         }
         cancelled = null;
         runNanos = group.nowNanos;
-        group.after(TimeUnit.MILLISECONDS.toNanos(policy.timeout()), timeOut);
+        if (policy.timeout() != Long.MAX_VALUE) group.after(policy.timeout() * NANOS_PER_MILLI, timeOut);
         listener.onStart(attempt, lock(), control.headersFor(attempt));
     }
 

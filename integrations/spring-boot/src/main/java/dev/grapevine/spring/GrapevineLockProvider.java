@@ -1,6 +1,5 @@
 package dev.grapevine.spring;
 
-import dev.grapevine.Subscription;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.DistributedLock;
 import dev.grapevine.coordination.Lease;
@@ -72,7 +71,7 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
      * Only ShedLock's executor is sure to unlock. Other callers may leave a lock to expire, which would fail every later transaction
      * of their thread.
      */
-    private static Subscription bindIfScoped(Lease lease) {
+    private static Lease.Binding bindIfScoped(Lease lease) {
         List<Class<?>> callers = STACK.walk(frames ->
                 frames.<Class<?>>map(StackWalker.StackFrame::getDeclaringClass).toList());
         for (int i = 1; i < callers.size(); i++)
@@ -89,7 +88,7 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
         }
     }
 
-    private record Hold(Lease lease, Subscription binding) implements SimpleLock {
+    private record Hold(Lease lease, Lease.Binding binding) implements SimpleLock {
         Optional<SimpleLock> begin(LockConfiguration configuration) {
             try {
                 reserve(configuration.getLockAtLeastFor());

@@ -1,7 +1,6 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.ClusterTimeoutException;
-import dev.grapevine.Subscription;
 import dev.grapevine.coordination.DistributedLock;
 import dev.grapevine.coordination.Lease;
 import dev.grapevine.coordination.LeaseLostException;
@@ -28,7 +27,7 @@ final class ThreadLock implements Lock {
 
     record Owner(String lock, Thread thread) {}
 
-    record Hold(Lease lease, Subscription binding, long count) {}
+    record Hold(Lease lease, Lease.Binding binding, long count) {}
 
     private final DistributedLock lock;
     private final Map<Owner, Hold> holds;
