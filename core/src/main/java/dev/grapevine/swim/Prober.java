@@ -61,6 +61,7 @@ final class Prober {
 
         int digest; // sent in the last ping
         boolean timeoutRestarted; // whether the current timeout was restarted after a local pause
+        int healthScore; // of this node, at the start
         boolean udpTimedOut;
         boolean hadGrace; // whether the last timeout was extended for a busy member
         boolean tcpFailed;
@@ -130,6 +131,7 @@ final class Prober {
                 if (running.state == state && running.purpose == purpose) return false;
         if (probes.size() >= maxProbes(purpose)) return false;
         Probe probe = new Probe(nextSequence(), state, purpose, context.nowNanos, callback);
+        probe.healthScore = context.health.score();
         probes.put(probe.sequence, probe);
         Member target = state.member;
         if (context.settings.phiThreshold() > 0) {
@@ -357,8 +359,10 @@ final class Prober {
                 || state.member.generation() != probe.target.generation()
                 || state.member.incarnation() != probe.target.incarnation()
                 || !state.member.isLive()) return;
-        if (inconclusive) {
-            // Not even a relay replied, so the problem is more likely local.
+        // With phi accrual a degraded node can wait for a minute, and so outlast its own outage.
+        boolean hasRecovered = state.phiAccrual != null && probe.healthScore > 0 && context.health.score() == 0;
+        if (inconclusive || hasRecovered) {
+            // Not even a relay replied, or this node was degraded, so the problem is more likely local.
             if (probe.purpose == Purpose.FINAL_CHECK) suspicions.postpone(state);
             return;
         }

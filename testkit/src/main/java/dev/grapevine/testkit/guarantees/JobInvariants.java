@@ -234,6 +234,7 @@ final class JobInvariants {
         if (last.at() < end - History.EVENTUALLY)
             checks.require(
                     outcome == Outcome.DONE
+                            || Quorums.excusesTwoOwners(history, checks, last.at())
                             || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end)
                             || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, last.at(), end)),
                     end,

@@ -69,6 +69,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** With phi accrual, a node that is cut off starts a probe whose timeout ends a minute after the partition has healed. */
+    @Test
+    @Tag("slow")
+    void aProbeThatOutlastsTheOutageOfItsNodeDeclaresNobodyFailed() {
+        new Checker()
+                .replay(
+                        "seed=2701070 members=5 jobs zones shared-machines new-addresses long-cold-start three-voters one-ring custom-times light-load relayed-probes=2 settle(0,0,0) pause(1.973,43.404,2) pause(9.547,1.914,3) settle(0,0,0) pause(3.357,10.054,5) settle(0,0,0) partition(2.638,6.556,7) settle(0,0,0) partition(0.817,48.35,9)")
+                .assertPassed();
+    }
+
     @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
