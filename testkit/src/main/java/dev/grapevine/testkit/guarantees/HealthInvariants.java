@@ -101,11 +101,16 @@ final class HealthInvariants {
             double since = 0;
             double until = -History.NEVER;
             double checkedAt = -History.NEVER;
+            boolean hadOwner = true;
             for (Call<T> call : calls) {
                 if (call.failure()
                         .filter(failure -> !failure.reason().equals(RpcException.Reason.FAILED.name()))
                         .isEmpty()) continue;
                 if (call.invokedAt() > until + MAX_PAUSE) since = call.invokedAt();
+                // Once the key has an owner, that fault is over, and a handler that hangs is another.
+                boolean hasOwner = !call.failure().orElseThrow().reason().equals(RpcException.Reason.NOT_OWNER.name());
+                if (hasOwner && !hadOwner) since = Math.max(since, until);
+                hadOwner = hasOwner;
                 until = Math.max(until, call.endedAt());
                 double from = call.endedAt() - DETECTION;
                 double to = call.endedAt() + lag(call.endedAt() - since);

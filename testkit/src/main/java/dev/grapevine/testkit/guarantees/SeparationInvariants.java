@@ -9,6 +9,7 @@ import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.testkit.history.Pod;
 import java.util.List;
 
@@ -40,10 +41,21 @@ final class SeparationInvariants {
                         || since < History.SETTLING // the members had parted before they had one id
                         || ColdStarts.affected(history, since, at)
                         || wasFoundedAnew(history, since, at)
+                        || hasMisdatedDisk(history, first.instance())
                         || hasOverflowed(history, first),
                 at,
                 "Alarms",
                 () -> "a member sets its state aside after " + Math.round(at - since) + " s apart at most");
+    }
+
+    /** Only the wall clock tells the age of what a process has written that never joined. */
+    private static boolean hasMisdatedDisk(History history, Instance member) {
+        return history.events(Lifecycle.ClockJumped.class).stream()
+                .map(Event::instance)
+                .anyMatch(earlier -> earlier.id() < member.id()
+                        && !earlier.isReady()
+                        && earlier.pod().disk() != Pod.NO_DISK
+                        && earlier.pod().disk() == member.pod().disk());
     }
 
     /** A member that has no memory for the state falls behind like one that is cut off. */
