@@ -303,6 +303,7 @@ final class JobInvariants {
         for (Call<JobWorkload.Cancel> cancel : history.calls(JobWorkload.Cancel.class))
             for (Tenure run : runs.getOrDefault(JobWorkload.NIGHTLY, List.of()))
                 if (cancel.succeeded()
+                        && run.from < cancel.invokedAt() // the next run may begin at the same instant
                         && run.covers(cancel.invokedAt())
                         && !Quorums.excusesTwoOwners(history, checks, cancel.endedAt()))
                     requireEnd(history, checks, run, cancel.endedAt(), "its cancellation");
