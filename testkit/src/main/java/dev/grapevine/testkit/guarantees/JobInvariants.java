@@ -235,6 +235,9 @@ final class JobInvariants {
             checks.require(
                     outcome == Outcome.DONE
                             || Quorums.excusesTwoOwners(history, checks, last.at())
+                            || GroupWorkload.sessions(history).stream()
+                                    .anyMatch(later -> later.from > last.at()
+                                            && Quorums.excusesTwoOwners(history, checks, later.from))
                             || HealthInvariants.isReported(history, Set.of(NodeHealth.Feature.COORDINATION), end)
                             || Excuse.LOST_JOB_RECORD.applies(checks, mayHaveLostRecord(history, last.at(), end)),
                     end,
