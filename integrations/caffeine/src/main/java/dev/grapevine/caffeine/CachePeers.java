@@ -228,7 +228,7 @@ final class CachePeers implements AutoCloseable {
                         !current.contains(risk) && risk.cause() != Cause.CUT_OFF && !crashes.contains(risk.member())))
             expiry.expireAll();
         risks = current;
-        expiry.setRisks(current);
+        expiry.setRisks(current, lacksHalf || isOutside || isIsolated);
         if (isReporting == removed.isEmpty()) {
             isReporting = !isReporting;
             if (isReporting) state.put(removedKey, "");

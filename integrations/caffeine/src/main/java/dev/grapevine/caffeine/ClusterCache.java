@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A load that races with an eviction leaves no stale entry. The cache is cleared whenever evictions may have been
  * missed: after a {@linkplain Topic#onLost loss}, once when a member that has this cache fails, and when a partition heals.
- * While such a member may run on unheard, or this node is cut off, entries expire early: within 8 minutes, unless the
- * member has been removed. Give the cache an expiry of its own for a tighter bound.
+ * While this node is cut off, or half of those members are silent, entries expire within 8 minutes. While fewer are silent, entries
+ * expire within two hours. Give the cache an expiry of its own for a tighter bound.
  *
  * <p>Keys of the types {@code String}, {@code Long}, {@code Integer} and {@code UUID} are evicted in constant time. Other
  * numbers, enums, {@code java.time} values, and lists and records of all these cost each member a scan of its keys.

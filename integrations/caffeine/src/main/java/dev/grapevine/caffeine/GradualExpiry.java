@@ -8,8 +8,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Bounds the age of a cache's entries while it may miss evictions. It drops a fifteenth of the keys at a time, other ones
- * on each member, so that the source of the data sees no burst. The first two passes over all keys take 30 s each, and
- * each further one twice as long as the last. Thread-safe.
+ * on each member, so that the source of the data sees no burst. Thread-safe.
+ *
+ * <p>A node that may be the one that is cut off begins at once: its first two passes over all keys take 30 s each, and each further
+ * one twice as long as the last. For a node that hears from most members, a silent one has most likely died, so it begins after an hour.
  */
 final class GradualExpiry {
     /** How often {@link #tick} must be called. */
@@ -18,6 +20,7 @@ final class GradualExpiry {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterCache.class);
     private static final int PARTS = 15;
     private static final int MAX_TICKS_PER_PART = 16; // a pass in 8 minutes
+    private static final int TICKS_PER_HOUR = 1_800;
 
     private final String name;
     private final Cache<?, ?> cache;
@@ -25,6 +28,7 @@ final class GradualExpiry {
     private final int salt;
 
     private Set<StalenessRisk> risks = Set.of();
+    private boolean isInMinority;
     private boolean isLogged;
     private int partsOwed; // for risks that have ended
     private int part; // never reset, so that frequent changes starve no key
@@ -39,11 +43,14 @@ final class GradualExpiry {
         this.clock = clock;
     }
 
-    synchronized void setRisks(Set<StalenessRisk> current) {
-        if (current.equals(risks)) return;
+    /** @param isInMinority whether this node hears from at most half of the members that have the cache */
+    synchronized void setRisks(Set<StalenessRisk> current, boolean isInMinority) {
+        if (current.equals(risks) && isInMinority == this.isInMinority) return;
         risks = Set.copyOf(current);
+        this.isInMinority = isInMinority;
         partsSinceChange = 0;
-        ticksPerPart = 1;
+        ticksPerPart = isInMinority ? 1 : TICKS_PER_HOUR / PARTS;
+        ticks = isInMinority ? 0 : -TICKS_PER_HOUR;
     }
 
     /** Drops each entry, and each load that is under way, once more within 30 s. Call it when the risks change. */
@@ -68,17 +75,20 @@ final class GradualExpiry {
             isLogged = !isLogged;
             if (isLogged)
                 LOG.warn(
-                        "cache {}: entries expire early, since evictions may be missed: {}",
+                        "cache {}: entries expire {}, since evictions may be missed: {}",
                         name,
+                        isInMinority ? "early" : "after one to two hours",
                         risks.iterator().next());
             else LOG.info("cache {}: entries no longer expire early", name);
         }
-        if ((risks.isEmpty() && partsOwed == 0) || ++ticks < ticksPerPart) return -1;
-        ticks = 0;
         if (partsOwed > 0) partsOwed--;
-        boolean endsPass = ++partsSinceChange % PARTS == 0 && partsSinceChange > PARTS;
-        if (endsPass && (ticksPerPart < MAX_TICKS_PER_PART || risks.stream().allMatch(StalenessRisk::fades)))
-            ticksPerPart *= 2;
+        else if (risks.isEmpty() || ++ticks < ticksPerPart) return -1;
+        else {
+            ticks = 0;
+            boolean endsPass = ++partsSinceChange % PARTS == 0 && partsSinceChange > PARTS;
+            if (endsPass && (ticksPerPart < MAX_TICKS_PER_PART || risks.stream().allMatch(StalenessRisk::fades)))
+                ticksPerPart *= 2;
+        }
         part = (part + 1) % PARTS;
         return part;
     }

@@ -198,7 +198,8 @@ class ClusterCacheTest {
         partition.heal();
         if (end == End.RESTARTS_IN_PLACE) cluster.start(2);
         if (end == End.IS_REMOVED) cluster.node(0).forceLeave(name);
-        cluster.runFor(Duration.ofSeconds(30)); // its failure has cleared the caches once, so the entry has to expire
+        // Its failure has cleared the caches once, so the entry has to expire.
+        cluster.runFor(end == End.STAYS_FAILED ? Duration.ofHours(2) : Duration.ofSeconds(30));
         assertThat(cached("k")).containsOnlyNulls();
     }
 
@@ -246,7 +247,8 @@ class ClusterCacheTest {
         cluster.runFor(Duration.ofSeconds(10));
         load("k");
         caches.get(2).invalidate("k");
-        cluster.runFor(Duration.ofSeconds(30));
+        cluster.runFor(
+                Duration.ofMinutes(1)); // the removal covers 30 s, in which a process ends, and a pass takes 30 s more
         assertThat(cached("k")).containsOnlyNulls();
     }
 

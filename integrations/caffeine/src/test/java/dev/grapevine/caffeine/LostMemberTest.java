@@ -243,15 +243,20 @@ class LostMemberTest {
     }
 
     @Test
-    void aPartitionThatNeverHealsLeavesNothingStaleOnEitherSide() {
-        cluster.partition(2);
-        cluster.runFor(ofMinutes(20));
-        cluster.add();
+    void aLostHostCostsOneClearInTheFirstHourAndAPartitionLeavesNothingStaleOnEitherSide() {
+        cluster.partition(2); // to the others, that is a lost host
+        assertThat(read(0, 60)).containsExactly(KEYS);
+        assertAllExpire(2, LONGEST_PASS);
+        Grapevine late = cluster.add();
         cluster.runFor(ofSeconds(5));
-        for (Grapevine node : cluster.up()) fill(caches.on(node));
-        cluster.runFor(LONGEST_PASS.dividedBy(2));
+        fill(caches.on(late));
+        cluster.runFor(ofMinutes(50));
+        assertThat(size(cache(0))).isEqualTo(KEYS);
+        assertAllExpire(2, LONGEST_PASS);
+
+        cluster.runFor(ofMinutes(22));
         assertThat(size(cache(0))).isBetween(KEYS / 4, KEYS * 3 / 4);
-        cluster.runFor(LONGEST_PASS.dividedBy(2));
+        cluster.runFor(ofMinutes(42));
         for (Grapevine node : cluster.up())
             assertThat(size(caches.on(node))).as(node.name()).isZero();
         assertThat(clearsOf(0)).hasSize(1);
@@ -263,8 +268,8 @@ class LostMemberTest {
         settle();
         cluster.partition(2);
         cluster.runFor(ofMinutes(3));
-        assertAllExpire(0, ofMinutes(4));
         assertAllExpire(2, LONGEST_PASS);
+        assertAllExpire(0, ofMinutes(120));
     }
 
     @Test
