@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.RejectedException;
 import dev.grapevine.RingOptions;
+import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -73,6 +75,28 @@ class LimiterFallbackTest {
             assertThat(IntStream.of(flood(cluster, limiters, 15)))
                     .allMatch(passed -> passed <= 2)
                     .contains(2);
+        }
+    }
+
+    /** Each side lacks the first owners of some keys. If each of its members let one request pass, that would be too much. */
+    @Test
+    @Tag("slow")
+    void theSideOfAPartitionThatLacksTheFirstOwnersOfAKeyStillSharesOneBucket() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(7, 1)) {
+            start(cluster);
+            List<RateLimiter> limiters = limiters(cluster, 0, 7);
+            for (int key = 0; key < 8; key++) { // one at a time, or they would tell each other who is away
+                Fault partition = cluster.partition(0, 1, 2);
+                String name = "k" + key;
+                var decisions = limiters.stream()
+                        .map(limiter -> limiter.tryAcquire(name))
+                        .toList();
+                assertThat(decisions)
+                        .filteredOn(decision -> decision.join().isAllowed())
+                        .hasSize(4);
+                partition.heal();
+                cluster.runFor(ofSeconds(15));
+            }
         }
     }
 

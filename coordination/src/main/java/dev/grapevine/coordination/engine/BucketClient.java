@@ -60,14 +60,18 @@ public final class BucketClient {
             candidate = next;
         }
 
-        /** Called at the timeout and, unless the limiter fails closed, after half of it. */
+        /** Called at the timeout and, unless the limiter fails closed, after a half and three quarters of it. */
         @Override
         public void run() {
             long remainingNanos = timeoutNanos - (group.nowNanos - startNanos);
             if (remainingNanos <= 0) giveUp();
             else {
-                group.after(remainingNanos, this);
+                group.after(Math.min(remainingNanos, Math.ceilDiv(timeoutNanos, 4)), this);
                 fallBack(timeoutNanos / 4);
+                // In a partition, the next one may be away too. By the next call it is known who is not.
+                calls.owners()
+                        .owners(Charge.slotOf(charge.key()), MAX_CANDIDATES)
+                        .forEach(calls::probe);
             }
         }
 

@@ -49,6 +49,11 @@ final class DirectCalls {
         peers.computeIfAbsent(member, name -> new Peer()).unsent.add(request);
     }
 
+    /** Finds out whether a member is {@linkplain #isSilent silent}, unless a call is doing that. */
+    void probe(String member) {
+        if (!member.equals(group.self) && !peers.containsKey(member)) send(member, new GroupMessage.Sync());
+    }
+
     /** Returns whether a member has left a request unanswered for this long. It is then probed until it answers. */
     boolean isSilent(String member, long nanos) {
         Peer peer = peers.get(member);
