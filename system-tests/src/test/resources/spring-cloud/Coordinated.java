@@ -42,8 +42,8 @@ public class Coordinated {
     }
 
     @Bean
-    LockRegistryLeaderInitiator initiator(LockRegistry locks) {
-        return new LockRegistryLeaderInitiator(locks);
+    LockRegistryLeaderInitiator initiator(Coordination group) {
+        return new LockRegistryLeaderInitiator(GrapevineLockRegistry.forLeaderElection(group));
     }
 
     @Bean

@@ -9,7 +9,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 
 /**
  * Keeps Spring Integration's locks in a group, as the {@linkplain Coordination#lock locks} of the same names. It needs no
- * application context, and works with {@code LockRegistryLeaderInitiator}.
+ * application context.
  *
  * <ul>
  *   <li>As Spring Integration expects, a lock belongs to a thread and is reentrant. It needs no renewal, and takes no memory once
@@ -28,10 +28,20 @@ public final class GrapevineLockRegistry {
         Objects.requireNonNull(group, "group must not be null");
         Map<ThreadLock.Owner, ThreadLock.Hold> holds = new ConcurrentHashMap<>();
         // Unlike a class, a lambda has no generic signature, which would be invalid with Spring Integration 6.
-        return key -> {
-            if (!(key instanceof String name))
-                throw new IllegalArgumentException("the lock key must be a String: " + key);
-            return new ThreadLock(group.lock(name), holds);
-        };
+        return key -> new ThreadLock(group.lock(nameOf(key)), holds);
+    }
+
+    /**
+     * Returns a registry for a {@code LockRegistryLeaderInitiator}, and for nothing else. Its locks are {@linkplain
+     * dev.grapevine.coordination.DistributedLock#onElected elections}, so an instance that is not ready steps down for one that is.
+     */
+    public static LockRegistry<Lock> forLeaderElection(Coordination group) {
+        Objects.requireNonNull(group, "group must not be null");
+        return key -> new ElectionLock(group.lock(nameOf(key)));
+    }
+
+    private static String nameOf(Object key) {
+        if (key instanceof String name) return name;
+        throw new IllegalArgumentException("the lock key must be a String: " + key);
     }
 }

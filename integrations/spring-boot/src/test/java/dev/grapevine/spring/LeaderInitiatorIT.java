@@ -51,8 +51,32 @@ class LeaderInitiatorIT {
         }
     }
 
+    @Test
+    void aLeaderThatIsNotReadyStepsDownForOneThatIs() {
+        RingOptions options = RingOptions.exclusive(2).withLeaseTime(ofSeconds(2));
+        try (Grapevine a = Grapevine.start("a");
+                Grapevine b =
+                        Grapevine.builder("b").seeds(a.address().toString()).start()) {
+            Coordination sick = Coordination.open(a, "shop", options);
+            LockRegistryLeaderInitiator first = initiator(sick);
+            LockRegistryLeaderInitiator second = initiator(Coordination.open(b, "shop", options));
+            try {
+                sick.setReady(false);
+                first.start();
+                awaitLeader(first, second); // nobody else stands
+                second.start();
+                awaitLeader(second, first);
+                second.stop();
+                awaitLeader(first, second);
+            } finally {
+                first.stop();
+                second.stop();
+            }
+        }
+    }
+
     private static LockRegistryLeaderInitiator initiator(Coordination group) {
-        var initiator = new LockRegistryLeaderInitiator(GrapevineLockRegistry.of(group));
+        var initiator = new LockRegistryLeaderInitiator(GrapevineLockRegistry.forLeaderElection(group));
         initiator.setApplicationEventPublisher(event -> {});
         return initiator;
     }
