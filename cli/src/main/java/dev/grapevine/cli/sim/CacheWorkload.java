@@ -1,5 +1,6 @@
 package dev.grapevine.cli.sim;
 
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.grapevine.caffeine.ClusterCache;
 import dev.grapevine.testkit.history.Event;
@@ -17,20 +18,22 @@ final class CacheWorkload implements Workload {
 
     /** Eventually no cache has an entry that is older than its row. */
     static final Invariant FRESH = new Invariant("caches-are-fresh", (history, checks) -> {
-        Map<Integer, Instance> writers = new HashMap<>();
-        for (Event<Updated> update : history.events(Updated.class))
-            writers.put(update.fact().article, update.instance());
+        Map<Integer, Event<Updated>> updates = new HashMap<>();
+        for (Event<Updated> update : history.events(Updated.class)) updates.put(update.fact().article, update);
         if (!history.isHealthy(history.now() - History.EVENTUALLY, history.now())) return;
-        for (Event<Read> read : history.events(Read.class))
+        for (Event<Read> read : history.events(Read.class)) {
+            Event<Updated> last = updates.get(read.fact().article);
+            if (last == null) continue;
             checks.require(
-                    read.fact().cached == read.fact().price,
+                    read.fact().cached == read.fact().price || mayBeUnheard(history, last, read.at()),
                     read.at(),
                     "article=" + read.fact().article,
-                    () -> read.instance() + " has a stale entry, although " + writers.get(read.fact().article)
-                            + " has evicted it");
+                    () -> read.instance() + " has a stale entry, although " + last.instance() + " has evicted it");
+        }
     });
 
     private static final int ARTICLES = 16;
+    private static final double EXPIRY_AFTER_SILENCE = 2 * 3_600 + History.EVENTUALLY;
 
     record Updated(int article, int price) {}
 
@@ -38,6 +41,17 @@ final class CacheWorkload implements Workload {
 
     private final int[] prices = new int[ARTICLES];
     private final Map<Instance, ClusterCache<Integer, Integer>> caches = new HashMap<>();
+
+    /** Nobody knows of a process with a wrong key. One that has ended behind a partition is taken for dead at first. */
+    private static boolean mayBeUnheard(History history, Event<Updated> update, double at) {
+        Instance writer = update.instance();
+        if (history.disturbances(0, writer.startedAt(), Cause.CREDENTIALS).stream().anyMatch(fault -> fault.hits(writer)))
+            return true;
+        return !writer.isRunning()
+                && at < writer.endedAt() + EXPIRY_AFTER_SILENCE
+                && history.had(update.at(), update.at(), Cause.PARTITION, Cause.NETWORK)
+                && history.lastHealthy(writer.endedAt()) < update.at();
+    }
 
     @Override
     public void start(Instance instance) {
