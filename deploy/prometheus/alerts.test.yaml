@@ -37,19 +37,33 @@ tests:
   - name: a failed job fires although it has succeeded again before any scrape, and a rollout that changes a job does not
     interval: 30s
     input_series:
-      - {series: 'grapevine_job_failures_total{node="a", name="invoices"}', values: _ _ 1x10 2x10}
+      - {series: 'grapevine_job_since_failure_seconds{node="a", name="invoices"}', values: _ _ 10+30x22}
       - {series: 'grapevine_unhealthy{node="a", feature="coordination", reason="definitions_differ"}', values: 1x20 0x4}
     alert_rule_test:
       - eval_time: 2m30s
         alertname: GrapevineCoordinationUnhealthy
-        exp_alerts: &job
+        exp_alerts:
           - exp_labels: {severity: warning, node: a, feature: coordination, reason: job_failing}
             exp_annotations:
               summary: a reports job_failing
               description: grapevine health names the cause and what is affected.
               runbook: docs/how-to/runbook.md#job_failing
-      - {eval_time: 5m, alertname: GrapevineCoordinationUnhealthy}
-      - {eval_time: 7m30s, alertname: GrapevineCoordinationUnhealthy, exp_alerts: *job}
+      - {eval_time: 7m30s, alertname: GrapevineCoordinationUnhealthy}
+
+  - name: each failure of work under a lock fires, also the first, which creates the counter
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_lock_work_failures_total{node="a"}', values: _ 1x10 2x10}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: GrapevineLockedWorkFailed
+        exp_alerts: &work
+          - exp_labels: {severity: warning, node: a}
+            exp_annotations:
+              summary: work under a lock has failed on a, and no caller was told
+              runbook: docs/how-to/monitoring.md#grapevinelockedworkfailed
+      - {eval_time: 9m, alertname: GrapevineLockedWorkFailed}
+      - {eval_time: 13m, alertname: GrapevineLockedWorkFailed, exp_alerts: *work}
 
   - name: a crashed process and a closed node stay down; a removed target and another program do not count
     interval: 1m

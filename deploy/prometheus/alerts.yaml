@@ -3,15 +3,13 @@ groups:
   - name: grapevine-health
     rules:
       # A node reports a single loss for only 40 s, which would be over before an alert fires.
-      # It reports a failed job until the next success, which may come before any scrape, so that is read from a counter.
+      # It reports a failed job until the next success, which may come before any scrape, so the age of the failure counts too.
       - record: reason:grapevine_unhealthy:recent
         expr: >
           grapevine_unhealthy > 0
           or max_over_time(grapevine_unhealthy{reason=~"messages_lost|state_set_aside|decoding_failed|listener_stalled|operation_failing"}[2m]) > 0
           or label_replace(label_replace(
-            sum without (name) (
-              increase(grapevine_job_failures_total[2m]) > 0
-              or (grapevine_job_failures_total unless grapevine_job_failures_total offset 2m)),
+            min without (name) (grapevine_job_since_failure_seconds) < 300,
             "feature", "coordination", "", ""), "reason", "job_failing", "", "")
 
       - alert: GrapevineNodeUnhealthy
@@ -125,6 +123,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer, or its node has stopped"
           runbook: docs/how-to/monitoring.md#grapevinedown
+
+      - alert: GrapevineLockedWorkFailed
+        expr: >
+          increase(grapevine_lock_work_failures_total[5m]) > 0
+          or (grapevine_lock_work_failures_total unless grapevine_lock_work_failures_total offset 5m)
+        labels: {severity: warning}
+        annotations:
+          summary: "work under a lock has failed on {{ $labels.node }}, and no caller was told"
+          runbook: docs/how-to/monitoring.md#grapevinelockedworkfailed
 
       - alert: GrapevineMemberFailed
         expr: max by (namespace, job) (grapevine_members{status="failed"}) > 0

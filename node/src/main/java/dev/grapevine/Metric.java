@@ -131,12 +131,19 @@ public enum Metric {
             "cache"),
     LOCK_ACQUISITIONS(Type.TIMER, "Attempts to acquire a lock; `busy` if another held it", "group", "outcome"),
     LOCKS_LOST(Type.COUNTER, "Locks that this node lost while it held them", "group"),
+    LOCK_WORK_FAILURES(
+            Type.COUNTER,
+            "Failures that no caller hears of: of `withLock` if nobody waits for it, and of a leader's listener",
+            "group"),
     JOB_RUNS(
             Type.TIMER,
             "Runs of scheduled jobs on this node, and those of others that it found `lost`",
             "name",
             "outcome"),
-    JOB_FAILURES(Type.COUNTER, "Final outcomes of a job other than a success, which this node has recorded", "name"),
+    JOB_SINCE_FAILURE(
+            Type.TIME_GAUGE,
+            "Time since the last final outcome of a job, on any member, that was not a success",
+            "name"),
     JOB_MISFIRES(Type.COUNTER, "Times that a job has skipped occurrences, by its misfire policy or in a pause", "name"),
     RATE_LIMIT_DECISIONS(
             Type.COUNTER,

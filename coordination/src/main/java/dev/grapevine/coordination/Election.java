@@ -1,5 +1,6 @@
 package dev.grapevine.coordination;
 
+import dev.grapevine.Metric;
 import dev.grapevine.Subscription;
 import dev.grapevine.coordination.engine.Acquisition;
 import dev.grapevine.coordination.engine.Failure;
@@ -121,13 +122,18 @@ final class Election implements Acquisition.Listener {
         } catch (RuntimeException e) {
             LOG.error(
                     "{} steps down as the leader of {}, because its listener has failed", runner.node.name(), lock, e);
-            term.revoke("its listener has failed");
+            onListenerFailed(term);
         } catch (Error e) {
-            term.revoke("its listener has failed");
+            onListenerFailed(term);
             throw e;
         } finally {
             ended.runAfterBothAsync(interval, this::stand, runner.driver.executor());
         }
+    }
+
+    private void onListenerFailed(Lease term) {
+        term.revoke("its listener has failed");
+        runner.node.meters().record(Metric.LOCK_WORK_FAILURES, 1, runner.group);
     }
 
     @Override

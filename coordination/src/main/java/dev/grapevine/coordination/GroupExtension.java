@@ -1,5 +1,6 @@
 package dev.grapevine.coordination;
 
+import dev.grapevine.Meters;
 import dev.grapevine.coordination.engine.LockClient;
 import dev.grapevine.management.CoordinationReport;
 import dev.grapevine.management.CoordinationReport.JobInfo;
@@ -29,6 +30,11 @@ record GroupExtension(Coordination group, GroupRunner runner, LimiterStatistics 
     @Override
     public void afterResume() {
         group.jobs().resumeAll();
+    }
+
+    @Override
+    public void addMetrics(List<Meters.Sample> samples) {
+        for (Job job : group.jobs().own()) job.addMetrics(samples);
     }
 
     @Override

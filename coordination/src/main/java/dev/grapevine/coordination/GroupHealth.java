@@ -2,10 +2,16 @@ package dev.grapevine.coordination;
 
 import dev.grapevine.NodeHealth;
 import dev.grapevine.coordination.engine.GroupMachine;
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /** Reports silent members, a failing arbiter, stuck locks, and the faults of jobs. It looks once a second, so that reading health never waits. */
@@ -18,6 +24,7 @@ final class GroupHealth implements NodeHealth.Check {
     private final GroupRunner runner;
     private final Jobs jobs;
     private final Consumer<GroupMachine> everySecond;
+    private final Set<String> crashed = new HashSet<>(); // the member list forgets them before a daily job is due
     private volatile List<NodeHealth.Reason> reasons = List.of();
 
     GroupHealth(GroupRunner runner, Jobs jobs, Consumer<GroupMachine> everySecond) {
@@ -29,20 +36,31 @@ final class GroupHealth implements NodeHealth.Check {
     @Override
     public void onSecond() {
         List<NodeHealth.Reason> found = runner.apply(this::find);
-        // If that member has left or been replaced instead, the job may have been retired.
-        runner.apply(machine -> machine.jobs().lateElsewhere(ORPHANED.toMillis()))
-                .forEach((job, member) -> {
-                    if (runner.node
-                            .member(member)
-                            .filter(last -> last.status() == Status.FAILED)
-                            .isPresent())
-                        found.add(new NodeHealth.Reason(
-                                NodeHealth.Kind.JOB_OVERDUE,
-                                List.of(job),
-                                "job " + job + " is overdue, since " + member
-                                        + " has failed and no other member runs it"));
-                });
+        Map<String, String> writers = runner.apply(machine -> machine.jobs().goneWriters());
+        crashed.retainAll(writers.values());
+        for (String member : new TreeSet<>(writers.values()))
+            runner.node.member(member).ifPresent(this::noteEnd);
+        writers.forEach((job, member) -> {
+            if (crashed.contains(member)
+                    && runner.apply(machine -> machine.jobs().isLate(job, ORPHANED.toMillis())))
+                found.add(new NodeHealth.Reason(
+                        NodeHealth.Kind.JOB_OVERDUE,
+                        List.of(job),
+                        "job " + job + " is overdue, since " + member
+                                + " has failed and no other member runs it: start one that does, or pause the job"));
+        });
         reasons = found;
+    }
+
+    /** If a member has left, or a successor or an operator has ended it, then its jobs may have been retired. */
+    private void noteEnd(Member member) {
+        boolean hasCrashed = member.status() == Status.FAILED;
+        if (member.status() == Status.LEFT) {
+            List<Evidence> history = runner.node.why(member.name());
+            hasCrashed = !history.isEmpty() && history.getLast().source().isEmpty(); // it was unlisted or reaped
+        }
+        if (hasCrashed) crashed.add(member.name());
+        else crashed.remove(member.name());
     }
 
     private List<NodeHealth.Reason> find(GroupMachine machine) {

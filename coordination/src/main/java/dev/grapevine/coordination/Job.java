@@ -1,5 +1,6 @@
 package dev.grapevine.coordination;
 
+import dev.grapevine.Meters;
 import dev.grapevine.Metric;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.coordination.engine.Acquisition;
@@ -44,6 +45,7 @@ public final class Job {
     private final Task task;
     private final Consumer<Job> onStopped;
     private final JobMachine machine;
+    private volatile long lastFailed; // a copy from the record, up to a second old
     private volatile @Nullable Execution execution; // the latest
     private final Set<Execution> unfinished =
             ConcurrentHashMap.newKeySet(); // also those that the job has gone on without
@@ -142,12 +144,10 @@ public final class Job {
         runner.run(group -> machine.onTaskEnded(run.fencingToken(), outcome, abbreviate(error)));
     }
 
-    private void report(JobRecord.Attempt attempt, boolean isFinal, long durationNanos) {
+    private void report(JobRecord.Attempt attempt, long durationNanos) {
         JobRecord.Outcome outcome = attempt.outcome();
         String word =
                 outcome == JobRecord.Outcome.SUCCEEDED ? "ok" : outcome.name().toLowerCase(Locale.ROOT);
-        if (isFinal && outcome != JobRecord.Outcome.SUCCEEDED)
-            runner.node.meters().record(Metric.JOB_FAILURES, 1, name);
         if (outcome == JobRecord.Outcome.SKIPPED) runner.node.meters().record(Metric.JOB_MISFIRES, 1, name);
         else runner.node.meters().record(Metric.JOB_RUNS, durationNanos / 1e9, name, word);
         if (outcome == JobRecord.Outcome.SUCCEEDED || outcome == JobRecord.Outcome.FAILED)
@@ -172,8 +172,16 @@ public final class Job {
 
     /** Called during an input of the machine. */
     List<NodeHealth.Reason> reasons(JobTable table) {
+        lastFailed = table.record(name).lastFailed();
         long abandoned = unfinished.stream().filter(Execution::isAbandoned).count();
         return new JobHealth(name, options, machine, table, runner.ring).reasons(abandoned);
+    }
+
+    /** Adds the age of the last failure. It is in the record, since the member that had it may end before any scrape. */
+    void addMetrics(List<Meters.Sample> samples) {
+        if (lastFailed == 0) return;
+        double seconds = Math.max(0, runner.driver.epochMillis() - lastFailed) / 1e3;
+        samples.add(new Meters.Sample(Metric.JOB_SINCE_FAILURE, List.of(name), seconds));
     }
 
     /** Called during an input of the machine. */
@@ -218,8 +226,8 @@ public final class Job {
         }
 
         @Override
-        public void onOutcome(JobRecord.Attempt attempt, boolean isFinal, long durationNanos) {
-            runner.later(() -> report(attempt, isFinal, durationNanos));
+        public void onOutcome(JobRecord.Attempt attempt, long durationNanos) {
+            runner.later(() -> report(attempt, durationNanos));
         }
     }
 

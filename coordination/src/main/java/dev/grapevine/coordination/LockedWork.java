@@ -1,5 +1,6 @@
 package dev.grapevine.coordination;
 
+import dev.grapevine.Metric;
 import dev.grapevine.coordination.engine.GroupMachine;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,12 +30,22 @@ final class LockedWork<T extends @Nullable Object> {
     CompletableFuture<T> start(CompletableFuture<Lease> acquisition) {
         acquisition.whenCompleteAsync(
                 (lease, error) -> {
-                    if (error != null) result.completeExceptionally(error);
+                    if (error != null) onNotGranted(error);
                     else if (result.isDone()) lease.release();
                     else runUnder(lease);
                 },
                 runner.driver.executor());
         return result;
+    }
+
+    private void onNotGranted(Throwable error) {
+        boolean isAwaited = result.getNumberOfDependents() > 0;
+        if (result.completeExceptionally(error) && !isAwaited) report("work under a lock has not begun", error);
+    }
+
+    private void report(String what, Throwable error) {
+        LOG.warn("{}: {}, and nobody waits for it", runner.node.name(), what, error);
+        runner.node.meters().record(Metric.LOCK_WORK_FAILURES, 1, runner.group);
     }
 
     private void runUnder(Lease lease) {
@@ -76,7 +87,7 @@ final class LockedWork<T extends @Nullable Object> {
             boolean isAwaited = result.getNumberOfDependents() > 0;
             if (error == null) result.complete(value);
             else if (!result.completeExceptionally(error) || !isAwaited)
-                LOG.warn("{}: work under {} has failed, and nobody waits for it", runner.node.name(), lease, error);
+                report("work under " + lease + " has failed", error);
         });
     }
 }

@@ -229,6 +229,7 @@ final class LocalNode implements Grapevine {
         if (storedMaps != null) attach(storedMaps, extensions, router);
         meters.add(new NodeMetrics(health, driver, listeners, tls, decodingFailures));
         meters.add(samples -> rings.addMetrics(meters.downMembers(), samples));
+        meters.add(samples -> extensions.all().forEach(extension -> extension.addMetrics(samples)));
         LocalManagement management = new LocalManagement(
                 members,
                 health,

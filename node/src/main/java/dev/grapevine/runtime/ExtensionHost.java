@@ -1,11 +1,13 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Meters;
 import dev.grapevine.core.Limits;
 import dev.grapevine.management.Management;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,9 @@ public interface ExtensionHost {
         CompletableFuture<?> beforeSuspend();
 
         void afterResume();
+
+        /** Adds its gauges. It must not wait for the event loop. */
+        default void addMetrics(List<Meters.Sample> samples) {}
     }
 
     static ExtensionHost of(Grapevine node) {

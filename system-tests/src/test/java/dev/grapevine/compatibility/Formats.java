@@ -31,7 +31,7 @@ final class Formats {
             "register",
             Register.absent(""),
             "job",
-            new JobRecord("", 0, 0, 0, List.of(), List.of(), ""),
+            new JobRecord("", 0, 0, 0, List.of(), List.of(), "", 0),
             "job-control",
             new JobControl(false, 0, 0, new byte[0], 0)));
     static final List<Class<?>> REQUESTS =

@@ -103,6 +103,27 @@ class FaultyHoldersTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void workThatFailsOrNeverBeginsIsCountedUnlessItsCallerIsTold(SimulatedCluster cluster) {
+        start(cluster);
+        List<Metric> counted = new ArrayList<>();
+        cluster.node(0).meters().onSample(sample -> counted.add(sample.metric()));
+        DistributedLock.Work failing = lease -> {
+            throw new IllegalStateException("this test breaks the work on purpose");
+        };
+        for (boolean isTaken : new boolean[] {false, true}) {
+            if (isTaken) lock(cluster, 1).acquire(WAIT).join();
+            var handled = lock(cluster, 0).withLock(ofSeconds(1), failing).handle((none, error) -> error);
+            assertThat(handled.join()).isNotNull();
+            assertThat(counted).doesNotContain(Metric.LOCK_WORK_FAILURES);
+
+            var unused = lock(cluster, 0).withLock(ofSeconds(1), failing);
+            cluster.runFor(ofSeconds(2));
+            assertThat(counted).containsOnlyOnce(Metric.LOCK_WORK_FAILURES);
+            counted.clear();
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     void aHolderThatClosesItsLeaseRightAfterAPauseIsTold(SimulatedCluster cluster) {
         start(cluster);
         Lease lease = lock(cluster, 0).acquire(WAIT).join();

@@ -11,11 +11,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Meters;
 import dev.grapevine.Metric;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.JobStatus.Outcome;
 import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.membership.Status;
 import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 
 /** Jobs whose code hangs or throws, and occurrences that are not done. */
@@ -92,20 +95,26 @@ class FaultyJobsTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
-    void aFinalFailureIsCountedAlsoIfASuccessFollowsAtOnce(SimulatedCluster cluster) {
-        AtomicInteger counted = new AtomicInteger();
-        AtomicInteger toThrow = new AtomicInteger();
+    void allMembersShowAFinalFailureAlsoIfASuccessFollowsAtOnceAndItsMemberIsGone(SimulatedCluster cluster) {
+        AtomicInteger toThrow = new AtomicInteger(1);
         deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT.withRetries(1, Duration.ZERO), start -> {
             if (toThrow.getAndDecrement() > 0) throw new IllegalStateException("no connection");
         });
-        for (Grapevine node : cluster.nodes())
-            node.meters().onSample(sample -> counted.addAndGet(sample.metric() == Metric.JOB_FAILURES ? 1 : 0));
+        Supplier<List<Double>> ages = () -> cluster.up().stream()
+                .flatMap(node -> node.meters().read(Metric.JOB_SINCE_FAILURE::equals).stream())
+                .map(Meters.Sample::value)
+                .toList();
+        cluster.runFor(ofSeconds(4));
+        assertThat(ages.get()).as("the retry has done the work").isEmpty();
 
-        for (int attempts : new int[] {1, 2}) {
-            toThrow.set(attempts);
-            cluster.runFor(ofSeconds(4));
-            assertThat(counted).hasValue(attempts - 1);
-        }
+        toThrow.set(2);
+        cluster.runFor(ofSeconds(4));
+        cluster.crash(0);
+        cluster.start(0);
+        cluster.runFor(ofSeconds(20));
+
+        assertThat(reasons(cluster, Kind.JOB_FAILING)).isEmpty();
+        assertThat(ages.get()).hasSize(3).allMatch(seconds -> seconds > 20 && seconds <= 24);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
@@ -125,6 +134,23 @@ class FaultyJobsTest {
                         .orElseThrow()
                         .affected())
                 .containsExactly("orphaned");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void suchAJobIsReportedAlsoIfItsMemberWasReapedBeforeItWasDue(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).reapFailedAfter(ofSeconds(20)));
+        start(cluster);
+        group(cluster, 2).jobs().schedule("orphaned", EVERY_SECOND, run -> {});
+        cluster.runFor(ofSeconds(2));
+
+        cluster.crash(2);
+        cluster.runFor(ofSeconds(65));
+        assertThat(cluster.node(0).members()).noneMatch(member -> member.status() == Status.FAILED);
+        assertThat(reasons(cluster, Kind.JOB_OVERDUE)).isNotEmpty();
+
+        jobs(cluster).pause("orphaned").join();
+        cluster.runFor(ofSeconds(2));
+        assertThat(reasons(cluster, Kind.JOB_OVERDUE)).isEmpty();
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

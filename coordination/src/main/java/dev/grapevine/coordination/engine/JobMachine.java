@@ -38,7 +38,7 @@ public final class JobMachine {
         void onAbandoned();
 
         /** Called on the member that records an outcome, also that of a run which it has found lost. */
-        void onOutcome(JobRecord.Attempt attempt, boolean isFinal, long durationNanos);
+        void onOutcome(JobRecord.Attempt attempt, long durationNanos);
     }
 
     private record Cancelled(JobRecord.Outcome outcome, String reason) {}
@@ -264,7 +264,7 @@ public final class JobMachine {
             record = policy.end(record, JobRecord.Outcome.LOST, "", now);
             CoverageProbe.JOB_RUN_LOST.hit();
             JobRecord.Attempt lost = record.attempts().getFirst();
-            listener.onOutcome(lost, !record.awaitsRetry(), lost.durationMillis() * NANOS_PER_MILLI);
+            listener.onOutcome(lost, lost.durationMillis() * NANOS_PER_MILLI);
         }
         if (stored.next() <= Math.min(record.cursor(), control.resumed()))
             record = skip(record, stored.next(), "it was paused", now);
@@ -277,7 +277,7 @@ public final class JobMachine {
 
     private JobRecord skip(JobRecord record, long first, String cause, long now) {
         JobRecord skipped = policy.skip(record, first, cause, now, group.self, lock().token);
-        listener.onOutcome(skipped.attempts().getFirst(), true, 0);
+        listener.onOutcome(skipped.attempts().getFirst(), 0);
         return skipped;
     }
 
@@ -348,7 +348,7 @@ public final class JobMachine {
                 cancelled == null ? outcome : cancelled.outcome,
                 cancelled == null || cancelled.reason.isEmpty() ? error : cancelled.reason,
                 claimed.attempts().getFirst().started() + (group.nowNanos - readNanos) / NANOS_PER_MILLI);
-        listener.onOutcome(ended.attempts().getFirst(), !ended.awaitsRetry(), group.nowNanos - runNanos);
+        listener.onOutcome(ended.attempts().getFirst(), group.nowNanos - runNanos);
         finish(ended);
     }
 

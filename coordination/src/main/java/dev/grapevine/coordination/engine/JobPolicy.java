@@ -80,18 +80,14 @@ public record JobPolicy(
                     .toList();
         boolean isOldTrigger = !record.exists() && control.triggered() < now - misfireThreshold;
         return record(
-                cursor,
-                isOldTrigger ? control.triggered() : record.triggered(),
-                retries,
-                record.attempts(),
-                record.failure());
+                cursor, isOldTrigger ? control.triggered() : record.triggered(), retries, record.attempts(), record);
     }
 
     /** Applies the misfire policy. */
     JobRecord dropMisfires(JobRecord record, long now) {
         if (record.next() >= now - misfireThreshold || misfire == Misfire.RUN_ALL) return record;
         long cursor = (misfire == Misfire.SKIP ? now - misfireThreshold : latest(record.cursor(), now)) - 1;
-        return record(cursor, record.triggered(), record.retries(), record.attempts(), record.failure());
+        return record(cursor, record.triggered(), record.retries(), record.attempts(), record);
     }
 
     /** Records that the occurrences from {@code first} up to the cursor have been dropped. */
@@ -99,8 +95,8 @@ public record JobPolicy(
         long last = latest(first - 1, record.cursor());
         String error = cause + (last > first ? "; the last one skipped is " + Instant.ofEpochMilli(last) : "");
         Attempt skipped = new Attempt(new Retry(first, false, 1, first), member, token, now, 0, Outcome.SKIPPED, error);
-        return record(
-                record.cursor(), record.triggered(), record.retries(), prepend(skipped, record), skipped.describe());
+        return record(record.cursor(), record.triggered(), record.retries(), prepend(skipped, record), record)
+                .withFinalOutcome(now);
     }
 
     private static List<Attempt> prepend(Attempt attempt, JobRecord record) {
@@ -136,7 +132,7 @@ public record JobPolicy(
             cursor = scheduled;
         } else return record;
         List<Attempt> attempts = prepend(new Attempt(chosen, member, token, now, 0, Outcome.RUNNING, ""), record);
-        return record(cursor, Math.max(control.triggered(), record.triggered()), retries, attempts, record.failure());
+        return record(cursor, Math.max(control.triggered(), record.triggered()), retries, attempts, record);
     }
 
     /** Ends the running attempt, and plans its retry. An operator who cancels a run wants none. */
@@ -166,13 +162,20 @@ public record JobPolicy(
                     of.number() + 1,
                     now + Backoff.delay(retryDelay, of.number() - 1L, MAX_BACKOFF_FACTOR * retryDelay)));
         retries.sort(Comparator.comparingLong(Retry::due));
-        String failure = outcome == Outcome.SUCCEEDED
-                ? ""
-                : isFinal ? attempts.getFirst().describe() : record.failure();
-        return record(record.cursor(), record.triggered(), retries, attempts, failure);
+        JobRecord next = record(record.cursor(), record.triggered(), retries, attempts, record);
+        return isFinal ? next.withFinalOutcome(now) : next;
     }
 
-    private JobRecord record(long cursor, long triggered, List<Retry> retries, List<Attempt> attempts, String failure) {
-        return new JobRecord(schedule, cursor, next.applyAsLong(cursor), triggered, retries, attempts, failure);
+    private JobRecord record(
+            long cursor, long triggered, List<Retry> retries, List<Attempt> attempts, JobRecord before) {
+        return new JobRecord(
+                schedule,
+                cursor,
+                next.applyAsLong(cursor),
+                triggered,
+                retries,
+                attempts,
+                before.failure(),
+                before.lastFailed());
     }
 }

@@ -18,6 +18,7 @@ import java.util.List;
  * @param retries the earliest first
  * @param attempts the latest first
  * @param failure the last final outcome, for people; empty if that was a success
+ * @param lastFailed when a final outcome was last not a success, also if successes have followed; 0 for never
  */
 public record JobRecord(
         String schedule,
@@ -26,7 +27,8 @@ public record JobRecord(
         long triggered,
         List<Retry> retries,
         List<Attempt> attempts,
-        String failure)
+        String failure,
+        long lastFailed)
         implements Encodable {
     /** A time after all others. */
     public static final long NEVER = 1L << 48;
@@ -41,7 +43,7 @@ public record JobRecord(
     static final int MAX_RETRIES = 50;
 
     static final int MAX_ATTEMPTS = 5;
-    static final JobRecord NONE = new JobRecord("", 0, NEVER, 0, List.of(), List.of(), "");
+    static final JobRecord NONE = new JobRecord("", 0, NEVER, 0, List.of(), List.of(), "", 0);
 
     private static final int MIN_TEXT = 16;
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -118,9 +120,12 @@ public record JobRecord(
         return !attempts.isEmpty() && attempts.getFirst().outcome == Outcome.RUNNING;
     }
 
-    /** Returns whether the occurrence of the latest attempt will be tried again. */
-    boolean awaitsRetry() {
-        return retries.stream().anyMatch(retry -> retry.scheduled == attempts.getFirst().of.scheduled);
+    /** Returns a copy whose latest attempt is the last final outcome. */
+    JobRecord withFinalOutcome(long now) {
+        Attempt last = attempts.getFirst();
+        return last.outcome == Outcome.SUCCEEDED
+                ? new JobRecord(schedule, cursor, next, triggered, retries, attempts, "", lastFailed)
+                : new JobRecord(schedule, cursor, next, triggered, retries, attempts, last.describe(), now);
     }
 
     /** Returns for how long members keep it, from the time of its writing. */
@@ -148,7 +153,8 @@ public record JobRecord(
                 triggered,
                 retries,
                 kept.stream().map(attempt -> attempt.withErrorCutAt(chars)).toList(),
-                cut(failure, chars));
+                cut(failure, chars),
+                lastFailed);
     }
 
     private static String cut(String text, int chars) {
@@ -170,6 +176,7 @@ public record JobRecord(
                 millis(triggered, f),
                 f.list(retries, MAX_RETRIES, 4, Retry.PROTOTYPE),
                 f.list(attempts, MAX_ATTEMPTS, 11, Attempt.PROTOTYPE),
-                f.hasMore(!failure.isEmpty()) ? f.string(failure, 0, 4 * MAX_TEXT) : "");
+                f.hasMore(lastFailed != 0 || !failure.isEmpty()) ? f.string(failure, 0, 4 * MAX_TEXT) : "",
+                f.hasMore(lastFailed != 0) ? millis(lastFailed, f) : 0);
     }
 }

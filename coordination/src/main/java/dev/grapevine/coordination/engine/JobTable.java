@@ -132,20 +132,23 @@ public final class JobTable {
         return Math.min(job.ageMillis(), group.epochMillis - due);
     }
 
-    /** Returns the jobs that this member does not have and that are so late, if the last writer of their record has gone; with its name. */
-    public SortedMap<String, String> lateElsewhere(long millis) {
+    /** Returns the jobs that this member does not have and that are not paused, with the last writer of each, if that has gone. */
+    public SortedMap<String, String> goneWriters() {
         SortedMap<String, String> writers = new TreeMap<>();
         for (String key : registers.keys()) {
             String job = Keys.nameOf(key);
             if (key.startsWith(Keys.JOB_RECORD)
-                    && group.hasLease()
                     && !has(job)
                     && !control(job).isPaused()
-                    && record(job).next() < group.epochMillis - millis
                     && !group.isMember(latest(key).writer()))
                 writers.put(job, latest(key).writer());
         }
         return writers;
+    }
+
+    /** Returns whether a job should have run so long ago. Only a member with a lease knows that. */
+    public boolean isLate(String job, long millis) {
+        return group.hasLease() && record(job).next() < group.epochMillis - millis;
     }
 
     /** Returns by how many milliseconds the job's schedule is ahead of the group's clock, which has then been set back. */

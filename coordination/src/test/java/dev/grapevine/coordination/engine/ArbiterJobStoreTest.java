@@ -145,7 +145,7 @@ class ArbiterJobStoreTest implements ArbiterJobStore.Calls {
                 new JobRecord.Attempt(retry, LONGEST_NAME, Long.MAX_VALUE, time, time, JobRecord.Outcome.FAILED, text);
         List<JobRecord.Retry> retries = Collections.nCopies(JobRecord.MAX_RETRIES, retry);
         JobRecord record = new JobRecord(
-                text, time, time, time, retries, Collections.nCopies(JobRecord.MAX_ATTEMPTS, attempt), text);
+                text, time, time, time, retries, Collections.nCopies(JobRecord.MAX_ATTEMPTS, attempt), text, time);
         JobRecord stored = JobRecord.of(storeLargest(KEY, Register.encode(record)));
         assertThat(stored.retries()).isEqualTo(retries);
         assertThat(List.of(stored.cursor(), stored.next(), stored.triggered())).containsOnly(time);

@@ -78,7 +78,12 @@ class GroupMachineTest {
     @Tag("slow")
     void aDamagedFrameIsRejectedOrHandled() {
         Register record = new Register(
-                "r/j", 1, 1, "b", Register.encode(new JobRecord("daily", 1, 2, 0, List.of(), List.of(), "")), SECOND);
+                "r/j",
+                1,
+                1,
+                "b",
+                Register.encode(new JobRecord("daily", 1, 2, 0, List.of(), List.of(), "", 0)),
+                SECOND);
         byte[] valid = Register.encode(new Frame(
                 1,
                 0,

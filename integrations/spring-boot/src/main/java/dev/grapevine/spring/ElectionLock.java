@@ -4,6 +4,7 @@ import dev.grapevine.Subscription;
 import dev.grapevine.coordination.DistributedLock;
 import dev.grapevine.coordination.Lease;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -16,11 +17,13 @@ final class ElectionLock implements Lock {
     /** A free lock must be granted even if the caller's time is too short for a round trip. */
     private static final long MIN_WAIT_NANOS = 1_000_000_000;
 
-    private record Term(Lease lease, Subscription candidacy) {}
+    /** @param hasBegun true once the initiator has told its candidate, and false if it gives up before that */
+    private record Term(Lease lease, Subscription candidacy, CompletableFuture<Boolean> hasBegun) {}
 
     private final DistributedLock lock;
     private @Nullable Term term;
     private long count;
+    private boolean hasFailed;
 
     ElectionLock(DistributedLock lock) {
         this.lock = lock;
@@ -29,22 +32,39 @@ final class ElectionLock implements Lock {
     /** Stands only while it waits, since the initiator does not tell a lock that it has stopped. */
     @Override
     public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-        if (term == null) term = stand(Math.max(MIN_WAIT_NANOS, unit.toNanos(time)));
-        else if (!term.lease.isHeld()) // after a mere false, the initiator would never unlock
-        throw new CannotAcquireLockException("the term of " + term.lease + " has ended: unlock it first");
-        if (term != null) count++;
-        return term != null;
+        if (term == null) {
+            term = stand(Math.max(MIN_WAIT_NANOS, unit.toNanos(time)));
+            if (term == null) return false;
+        } else {
+            term.hasBegun.complete(true);
+            // After a mere false, the initiator would never unlock.
+            if (!term.lease.isHeld())
+                throw new CannotAcquireLockException("the term of " + term.lease + " has ended: unlock it first");
+        }
+        count++;
+        return true;
     }
 
     private @Nullable Term stand(long nanos) throws InterruptedException {
+        if (hasFailed) TimeUnit.NANOSECONDS.sleep(MIN_WAIT_NANOS); // so that another instance gets its turn
+        hasFailed = false;
         BlockingQueue<Lease> elected = new LinkedBlockingQueue<>();
-        Subscription candidacy = lock.onElected(elected::add);
+        CompletableFuture<Boolean> hasBegun = new CompletableFuture<>();
+        Subscription candidacy = lock.onElected(lease -> {
+            elected.add(lease);
+            if (!hasBegun.join())
+                throw new IllegalStateException("the initiator has given up at once, as it does if onGranted throws."
+                        + " The logger of LockRegistryLeaderInitiator has that exception");
+        });
         Lease lease = null;
         try {
             lease = elected.poll(nanos, TimeUnit.NANOSECONDS);
-            return lease == null ? null : new Term(lease, candidacy);
+            return lease == null ? null : new Term(lease, candidacy, hasBegun);
         } finally {
-            if (lease == null) candidacy.close();
+            if (lease == null) {
+                candidacy.close();
+                hasBegun.complete(true);
+            }
         }
     }
 
@@ -52,6 +72,7 @@ final class ElectionLock implements Lock {
     public void unlock() {
         if (term == null) throw new IllegalMonitorStateException("this thread does not hold " + lock);
         if (--count > 0) return;
+        hasFailed = term.hasBegun.complete(false);
         term.candidacy.close();
         term = null;
     }

@@ -4,11 +4,16 @@ import static java.time.Duration.ofSeconds;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Metric;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
+import org.springframework.integration.leader.Context;
+import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 
 /** The initiator runs on threads of its own, so it cannot be simulated. */
@@ -71,6 +76,29 @@ class LeaderInitiatorIT {
             } finally {
                 first.stop();
                 second.stop();
+            }
+        }
+    }
+
+    @Test
+    void aCandidateThatThrowsIsCounted() {
+        try (Grapevine node = Grapevine.start("a")) {
+            List<Metric> counted = new CopyOnWriteArrayList<>();
+            node.meters().onSample(sample -> counted.add(sample.metric()));
+            var initiator = new LockRegistryLeaderInitiator(
+                    GrapevineLockRegistry.forLeaderElection(Coordination.open(
+                            node, "shop", RingOptions.exclusive(1).withLeaseTime(ofSeconds(2)))),
+                    new DefaultCandidate() {
+                        @Override
+                        public void onGranted(Context context) {
+                            throw new IllegalStateException("this test breaks the leader on purpose");
+                        }
+                    });
+            initiator.start();
+            try {
+                await().atMost(WAIT).until(() -> counted.contains(Metric.LOCK_WORK_FAILURES));
+            } finally {
+                initiator.stop();
             }
         }
     }
