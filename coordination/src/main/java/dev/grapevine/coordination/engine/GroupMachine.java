@@ -147,7 +147,10 @@ public final class GroupMachine {
                     0,
                     0,
                     request.messages().stream().map(this::answerDirectly).toList());
-        if (request.epoch() != group.view.epoch() || !group.isMember(from)) return Frame.NONE;
+        if (request.epoch() != group.view.epoch() || !group.isMember(from)) {
+            limits.onFrameOfOtherEpoch(request);
+            return Frame.NONE;
+        }
         Channel channel = group.channel(from);
         deliver(channel, request);
         return channel.frame(group.nowNanos);
@@ -177,7 +180,10 @@ public final class GroupMachine {
             return;
         }
         Channel channel = group.channels.get(from);
-        if (channel == null || request.epoch() != group.view.epoch()) return;
+        if (channel == null || request.epoch() != group.view.epoch()) {
+            limits.onFrameOfOtherEpoch(response);
+            return;
+        }
         channel.onCallEnded(
                 response.epoch() == request.epoch() && response.received() > request.first(), group.nowNanos);
         if (response.epoch() == request.epoch()) deliver(channel, response);

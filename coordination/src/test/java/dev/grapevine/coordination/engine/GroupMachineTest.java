@@ -148,6 +148,23 @@ class GroupMachineTest {
     }
 
     @Test
+    void aDecisionCountsAlsoIfItsEpochHasEndedButNotOneFromBeforeItsRequest() {
+        GroupMachine machine = machine();
+        machine.begin(view(2), 0, 0);
+        List<ChargeResult> results = new ArrayList<>();
+        machine.limits().take(new Charge(7, SECOND, 1, 1), true, SECOND, (result, isFallback) -> results.add(result));
+        machine.end();
+        machine.begin(view(3), 0, 0);
+
+        // The first is for an earlier process, whose ids were the same.
+        for (int epoch = 1; epoch <= 2; epoch++)
+            machine.onRequest(
+                    "b", new Frame(epoch, 0, 0, List.of(new GroupMessage.Taken(1, new ChargeResult(epoch, 0)))));
+
+        assertThat(results).containsExactly(new ChargeResult(2, 0));
+    }
+
+    @Test
     void newEpochsDoNotHideAMemberThatStaysSilent() {
         GroupMachine machine = machine();
         machine.limits().take(new Charge(7, SECOND, 10, 1), false, 60 * SECOND, (result, isFallback) -> {});
