@@ -120,15 +120,29 @@ final class AuditVote {
             StateKey key = poll.keys().get(i);
             Entry local = store.entryOf(key);
             if (!local.hasValuesOf(own.getOrDefault(key, Entry.ABSENT))) continue;
+            local = audited(key, local);
             Map<Address, Entry> votes = new LinkedHashMap<>();
             for (Map.Entry<Address, Ballot> ballot : valid.entrySet())
                 if (i < ballot.getValue().entries().size())
                     votes.put(
-                            ballot.getKey(), ballot.getValue().entries().get(i).entry());
+                            ballot.getKey(),
+                            audited(key, ballot.getValue().entries().get(i).entry()));
             if (votes.values().stream().allMatch(local::hasValuesOf)) continue;
+            // A purge misses a slot that its writer has moved meanwhile, and a later one makes up for that.
+            if (hasExpired(local) || votes.values().stream().anyMatch(this::hasExpired)) continue;
             if (votes.values().stream().allMatch(this::predatesVote)) results.add(result(key, local, votes));
         }
         return results;
+    }
+
+    /** Returns an entry without what replicas may differ in. */
+    static Entry audited(StateKey key, Entry entry) {
+        return SliceReader.isAudited(key, entry) ? entry : new Entry(entry.context(), List.of());
+    }
+
+    private boolean hasExpired(Entry entry) {
+        return entry.siblings().stream()
+                .anyMatch(sibling -> sibling.hasDeadline() && sibling.deadlineMillis() <= context.clock.wallMillis());
     }
 
     private boolean predatesVote(Entry entry) {

@@ -58,6 +58,7 @@ final class Auditor {
     private final Outbox outbox;
     private final GossipRounds rounds;
     private final SizeLimit limit;
+    private final Purges purges;
     private final Listener listener;
     private final Map<StateKey, Suspect> suspects = new LinkedHashMap<>();
     private @Nullable AuditPass pass;
@@ -66,7 +67,14 @@ final class Auditor {
     private int voteSteps;
     private int lastVoteId;
 
-    Auditor(ReplicaContext context, Outbox outbox, GossipRounds rounds, SizeLimit limit, Listener listener) {
+    Auditor(
+            ReplicaContext context,
+            Outbox outbox,
+            GossipRounds rounds,
+            SizeLimit limit,
+            Purges purges,
+            Listener listener) {
+        this.purges = purges;
         this.context = context;
         this.outbox = outbox;
         this.rounds = rounds;
@@ -92,7 +100,9 @@ final class Auditor {
 
     /** A replica that has applied a delete which it has not completed lacks a value for no reason that it could name. */
     boolean mayVote() {
-        return !limit.hasOverflowed() && store.logs.all().stream().allMatch(log -> log.collected <= log.complete);
+        return !limit.hasOverflowed()
+                && !purges.isApplying()
+                && store.logs.all().stream().allMatch(log -> log.collected <= log.complete);
     }
 
     // ---- slices ----
@@ -244,7 +254,7 @@ final class Auditor {
             Entry before = store.entryOf(key);
             Entry agreed = result.agreed();
             if (agreed == null) unresolved.add(key);
-            if (agreed == null || before.hasValuesOf(agreed)) continue;
+            if (agreed == null || AuditVote.audited(key, before).hasValuesOf(agreed)) continue;
             boolean losesValue = before.liveSiblings().stream()
                     .anyMatch(sibling -> agreed.siblings().stream().noneMatch(sibling::isCopyOf));
             if (losesValue && key.isShared()) dropped.put(key, before);

@@ -14,9 +14,10 @@ final class Audits {
             Outbox outbox,
             GossipRounds rounds,
             SizeLimit limit,
+            Purges purges,
             BiConsumer<Long, Object> complete) {
         verifier = new Verifier(context, outbox);
-        auditor = new Auditor(context, outbox, rounds, limit, verifier);
+        auditor = new Auditor(context, outbox, rounds, limit, purges, verifier);
         verifications = new Verifications(context, outbox, verifier, complete);
     }
 

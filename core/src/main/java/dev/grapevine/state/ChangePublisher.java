@@ -57,13 +57,11 @@ final class ChangePublisher {
         context.publish(change);
     }
 
-    /** Returns whether the change concerns only values that had already expired. */
+    /** Returns whether the change concerns only values that had already expired, or collects a delete. */
     private static boolean isInvisible(Changed change) {
         Entry before = change.before();
         Entry after = change.after();
-        return (before.hasDeadline() || after.hasDeadline())
-                && before.hasValue() == after.hasValue()
-                && before.liveSiblings().equals(after.liveSiblings());
+        return (before.hasDeadline() || after.hasDeadline() || after.isAbsent()) && before.hasLiveSiblingsOf(after);
     }
 
     private static boolean isSame(Entry before, Entry after) {

@@ -5,7 +5,6 @@ import dev.grapevine.core.Limit;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,9 +118,9 @@ final class Checkpointer {
         }
         remove(checkpoints.forgottenKeys());
         if (!mustWrite(nowMillis)) return false;
-        Map<StateKey, Long> taken = deletes.oldest();
-        if (!taken.isEmpty() || isIntervalOver(nowMillis)) write(nowMillis, taken);
-        return !taken.isEmpty();
+        PackedDeletes taken = deletes.oldest();
+        if (taken.size() > 0 || isIntervalOver(nowMillis)) write(nowMillis, taken);
+        return taken.size() > 0;
     }
 
     private boolean mustWrite(long nowMillis) {
@@ -136,7 +135,8 @@ final class Checkpointer {
         Horizon horizon = checkpoints.horizon();
         long lastMillis = last != null ? last.wallMillis() : Math.max(horizon.wallMillis(), horizon.foundedMillis());
         return nowMillis - Math.max(lastMillis, guard.resumedMillis()) >= intervalNanos() / 1_000_000
-                || context.nowNanos - newestNanos >= intervalNanos();
+                || context.nowNanos - newestNanos >= intervalNanos()
+                || deletes.longestWaitNanos() / 2 >= intervalNanos(); // the others may have collected it
     }
 
     /** After a stop of all members, the others get an interval to come back before their absence counts. */
@@ -159,7 +159,7 @@ final class Checkpointer {
         return count == 0 ? null : cuts.get(count - 1);
     }
 
-    private void write(long nowMillis, Map<StateKey, Long> taken) {
+    private void write(long nowMillis, PackedDeletes taken) {
         guard.found();
         OriginLogRegistry logs = context.store.logs;
         Checkpoint next = new Checkpoint(
@@ -171,13 +171,12 @@ final class Checkpointer {
                         log.origin.shared() && !log.isRetired() && log.complete > log.checkpointed ? log.complete : 0),
                 logs.vector(log -> log.isRetired() && !log.isArchived() ? log.complete : 0),
                 logs.vector(log -> log.ended ? log.gapDigest() : 0),
-                PackedDeletes.of(taken));
+                taken);
         if (next.parents().size() > 1) CoverageProbe.HISTORIES_MERGED.hit();
-        if (!taken.isEmpty()) CoverageProbe.LWW_DELETE_PACKED.hit();
+        if (taken.size() > 0) CoverageProbe.LWW_DELETE_PACKED.hit();
         context.store.put(context.sharedOrigin, next.key(), null, next.toValue(), 0);
         context.onLocalWrite(context.sharedOrigin);
         written = next.id();
-        remove(taken.keySet());
     }
 
     private void remove(Collection<StateKey> keys) {

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The history that a replica remembers: the {@link Checkpoint}s after its {@link Horizon}. Deletes, retired origins and
@@ -22,7 +23,8 @@ import java.util.stream.Stream;
 final class Checkpoints {
     Runnable onGapClosed = () -> {};
     private final OriginLogRegistry logs;
-    private final Map<StateKey, Checkpoint> entries = new TreeMap<>(); // also those up to the horizon
+    private final NavigableMap<StateKey, Checkpoint> entries =
+            new TreeMap<>(); // also those up to the horizon; oldest first
     private final NavigableMap<Long, Checkpoint> passed = new TreeMap<>(); // by id, as is the next
     private final NavigableMap<Long, Checkpoint> awaited = new TreeMap<>();
     private final NavigableSet<Long> inherited = new TreeSet<>();
@@ -139,8 +141,28 @@ final class Checkpoints {
         return last >= timestamp ? last : 0;
     }
 
+    /** Returns the checkpoint of an entry; null if it has none. */
+    @Nullable
+    Checkpoint get(StateKey key) {
+        return entries.get(key);
+    }
+
+    /**
+     * Returns whether a checkpoint that came before a delete lists it. It searches only those that were made after the delete by the
+     * clocks, which are usually none. A wrong clock just makes another checkpoint list the delete again.
+     */
+    boolean lists(long hash, Sibling delete) {
+        if (delete.timestamp() > newestDelete) return false;
+        long millis = delete.hasDeadline() ? delete.deadlineMillis() : HybridClock.millisOf(delete.timestamp());
+        for (Checkpoint checkpoint : entries.descendingMap().values()) {
+            if (checkpoint.wallMillis() < millis) break;
+            if (checkpoint.deletes().timestampOf(hash) >= delete.timestamp()) return true;
+        }
+        return false;
+    }
+
     void onReplaced(StateKey key, Entry before, Entry after) {
-        if (!Checkpoint.isKey(key) || after.hasSiblingsOf(before)) return;
+        if (!Checkpoint.isKey(key) || Purge.isKey(key) || after.hasSiblingsOf(before)) return;
         if (entries.remove(key) instanceof Checkpoint removed) {
             awaited.remove(removed.id());
             if (passed.remove(removed.id()) != null) relist();

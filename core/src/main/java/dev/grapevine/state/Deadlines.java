@@ -1,9 +1,7 @@
 package dev.grapevine.state;
 
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,17 +9,12 @@ import org.jspecify.annotations.Nullable;
  * with the value, so a clock that steps back revives nothing, and one that was ahead does not affect later writes.
  */
 final class Deadlines {
-    private record Deadline(long millis, StateKey key) implements Comparable<Deadline> {
-        @Override
-        public int compareTo(Deadline other) {
-            return millis == other.millis ? key.compareTo(other.key) : Long.compare(millis, other.millis);
-        }
-    }
+    private static final long NEVER = Long.MAX_VALUE;
 
     /** @param turns how often the key has waited for another member to purge it */
     record Wait(StateKey key, long sinceNanos, int turns) {}
 
-    private final TreeSet<Deadline> upcoming = new TreeSet<>();
+    private final DeadlineIndex upcoming = new DeadlineIndex(); // each row by the first deadline of its live values
     // Keys with an expired value that is not purged yet; oldest first.
     private final LinkedHashMap<StateKey, Wait> expired = new LinkedHashMap<>();
     private long wallMillis;
@@ -37,16 +30,35 @@ final class Deadlines {
     }
 
     /** Indexes a change of a visible entry. Returns {@code after} with its expired values marked. */
-    Entry onReplaced(StateKey key, Entry before, Entry after) {
-        for (Sibling sibling : before.siblings())
-            if (sibling.hasDeadline()) upcoming.remove(new Deadline(sibling.deadlineMillis(), key));
-        List<Sibling> marked = new ArrayList<>(after.siblings());
-        marked.replaceAll(sibling -> hasExpired(sibling, before) ? sibling.asExpired() : sibling);
-        for (Sibling sibling : marked)
-            if (sibling.hasDeadline() && sibling.isLive()) upcoming.add(new Deadline(sibling.deadlineMillis(), key));
-        if (marked.stream().anyMatch(Sibling::isExpired)) expired.putIfAbsent(key, new Wait(key, nowNanos, 0));
-        else expired.remove(key);
-        return new Entry(after.context(), List.copyOf(marked));
+    Entry onReplaced(long rowId, StateKey key, Entry before, Entry after) {
+        Entry marked = mark(after, before);
+        long oldMillis = nextDeadlineMillis(before);
+        long newMillis = nextDeadlineMillis(marked);
+        if (oldMillis != newMillis) {
+            if (oldMillis != NEVER) upcoming.remove(oldMillis, rowId);
+            if (newMillis != NEVER) upcoming.add(newMillis, rowId);
+        }
+        if (marked.hasExpiredSibling()) expired.putIfAbsent(key, new Wait(key, nowNanos, 0));
+        else if (before.hasExpiredSibling()) expired.remove(key);
+        return marked;
+    }
+
+    private Entry mark(Entry after, Entry before) {
+        Sibling[] marked = new Sibling[after.siblings().size()];
+        for (int i = 0; i < marked.length; i++) {
+            Sibling sibling = after.siblings().get(i);
+            marked[i] = hasExpired(sibling, before) ? sibling.asExpired() : sibling;
+        }
+        return new Entry(after.context(), List.of(marked));
+    }
+
+    private static long nextDeadlineMillis(Entry entry) {
+        long millis = NEVER;
+        for (int i = 0; i < entry.siblings().size(); i++) {
+            Sibling sibling = entry.siblings().get(i);
+            if (sibling.hasDeadline() && sibling.isLive()) millis = Math.min(millis, sibling.deadlineMillis());
+        }
+        return millis;
     }
 
     private boolean hasExpired(Sibling sibling, Entry before) {
@@ -62,13 +74,12 @@ final class Deadlines {
 
     /** Returns the time until the next deadline, which may have passed; {@link Long#MAX_VALUE} if there is none. */
     long millisUntilNext() {
-        return upcoming.isEmpty() ? Long.MAX_VALUE : upcoming.first().millis() - wallMillis;
+        return upcoming.isEmpty() ? Long.MAX_VALUE : upcoming.firstDeadlineMillis() - wallMillis;
     }
 
-    /** Returns a key with a value that is past its deadline and not marked yet; null if there is none. */
-    @Nullable
-    StateKey firstDue() {
-        return millisUntilNext() <= 0 ? upcoming.first().key() : null;
+    /** Returns the row with the next deadline. */
+    long nextRowId() {
+        return upcoming.firstRowId();
     }
 
     /** Returns the keys with an expired value that is not purged yet. */

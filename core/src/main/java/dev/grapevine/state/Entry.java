@@ -142,6 +142,25 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return false;
     }
 
+    /** Returns whether some sibling has expired on this node, and is not purged yet. */
+    boolean hasExpiredSibling() {
+        for (int i = 0; i < siblings.size(); i++) if (siblings.get(i).isExpired()) return true;
+        return false;
+    }
+
+    /** Returns whether the latest write is a delete in an LWW map, or the one that an expired value has left. */
+    boolean isDelete() {
+        return !siblings.isEmpty() && latest().value().isDelete();
+    }
+
+    /** Returns whether another entry has the same {@link #liveSiblings}. */
+    boolean hasLiveSiblingsOf(Entry other) {
+        if (hasValue() != other.hasValue()) return false;
+        if (siblings.size() > 1 || other.siblings.size() > 1)
+            return liveSiblings().equals(other.liveSiblings());
+        return !hasValue() || hasSiblingsOf(other);
+    }
+
     /** Returns a copy without the {@code purged} siblings. If {@code winner} is one of them, it leaves a delete. */
     Entry without(List<Sibling> purged, @Nullable Sibling winner) {
         List<Sibling> remaining = new ArrayList<>(1);

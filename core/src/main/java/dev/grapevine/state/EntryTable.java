@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.internal.Interner;
+import dev.grapevine.internal.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +22,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A key has a <em>row id</em> from {@link #reserve} until {@link #remove}, by which other indexes refer to it.
  */
 final class EntryTable {
+    /** A row id is the number of its partition, and then that of its row. The limits of the state leave both far below theirs. */
+    static final int ROW_ID_BITS = 50;
+
+    private static final int ROW_NUMBER_BITS = 26;
+
     Interner interner = Interner.NONE; // for the rows
 
     private final long hashSecret;
@@ -176,12 +182,14 @@ final class EntryTable {
         int partition = partitions.find(key, partitionHash);
         if (partition == RowTable.NONE)
             partition = partitions.add(partitionHash(key), new Partition(key.owner(), key.namespace()));
-        long first = (long) partition << 32;
+        long first = (long) partition << ROW_NUMBER_BITS;
         Partition rows = partition(first);
         byte[] name = PackedEntry.packName(key.name());
         int nameHash = hash(name);
         int number = rows.find(nameHash, name);
-        return first + (number == RowTable.NONE ? rows.add(nameHash, new KeyedEntry(key, Entry.ABSENT)) : number);
+        if (number == RowTable.NONE) number = rows.add(nameHash, new KeyedEntry(key, Entry.ABSENT));
+        Invariant.check(first >>> ROW_ID_BITS == 0 && number >>> ROW_NUMBER_BITS == 0, "a row id has room for its row");
+        return first + number;
     }
 
     StateKey key(long rowId) {
@@ -197,14 +205,14 @@ final class EntryTable {
         Object row = PackedEntry.canPack(key, entry)
                 ? interner.intern(PackedEntry.pack(key.name(), entry))
                 : new KeyedEntry(key, entry);
-        partition(rowId).set((int) rowId, row);
+        partition(rowId).set(rowNumber(rowId), row);
     }
 
     /** Removes the key that has this row id, which another key may then get. */
     void remove(long rowId, StateKey key) {
         Partition rows = partition(rowId);
-        rows.remove(hash(PackedEntry.packName(key.name())), (int) rowId);
-        if (rows.isEmpty()) partitions.remove(partitionHash(key), (int) (rowId >>> 32));
+        rows.remove(hash(PackedEntry.packName(key.name())), rowNumber(rowId));
+        if (rows.isEmpty()) partitions.remove(partitionHash(key), partitionNumber(rowId));
     }
 
     /**
@@ -224,12 +232,20 @@ final class EntryTable {
         });
     }
 
+    private static int partitionNumber(long rowId) {
+        return (int) (rowId >>> ROW_NUMBER_BITS);
+    }
+
+    private static int rowNumber(long rowId) {
+        return (int) rowId & (1 << ROW_NUMBER_BITS) - 1;
+    }
+
     private Partition partition(long rowId) {
-        return Objects.requireNonNull(partitions.row((int) (rowId >>> 32)));
+        return Objects.requireNonNull(partitions.row(partitionNumber(rowId)));
     }
 
     private Object row(long rowId) {
-        return Objects.requireNonNull(partition(rowId).row((int) rowId));
+        return Objects.requireNonNull(partition(rowId).row(rowNumber(rowId)));
     }
 
     private @Nullable Object row(Partition partition, String name) {

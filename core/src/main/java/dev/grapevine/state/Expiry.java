@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  * <li>Every node <em>hides</em> a value when its own wall clock passes the deadline ({@link Deadlines}). That changes no
  *     version and no hash, and the node still passes the value on, so a clock that is ahead affects no other node.
- * <li>One node <em>purges</em> it with an ordinary update, which frees it everywhere. That is the writer, if its monotonic
+ * <li>One node <em>purges</em> it, together with all others that are due ({@link Purges}), which frees it everywhere. That is the writer, if its monotonic
  *     clock agrees. What is left after ten seconds is purged by the live member with the first name, if the clocks of other
  *     hosts agree ({@link MajorityClock}). Every ten seconds the next member has its turn too, since the first may lack the
  *     value, or have a slow clock.
@@ -38,11 +38,13 @@ final class Expiry {
     private final StateStore store;
     private final Deadlines deadlines;
     private final MajorityClock majorityClock;
+    private final Purges purges;
     // The least that the wall clock has been ahead of the monotonic one while there were deadlines.
     private long minOffsetMillis = Long.MAX_VALUE;
     private @Nullable Step lastStep;
 
-    Expiry(ReplicaContext context, MajorityClock majorityClock) {
+    Expiry(ReplicaContext context, MajorityClock majorityClock, Purges purges) {
+        this.purges = purges;
         this.majorityClock = majorityClock;
         this.context = context;
         this.store = context.store;
@@ -54,11 +56,19 @@ final class Expiry {
         long offsetMillis = context.clockOffsetMillis();
         minOffsetMillis = deadlines.isEmpty() ? Long.MAX_VALUE : Math.min(minOffsetMillis, offsetMillis);
         trackSteps(offsetMillis);
-        if (deadlines.isEmpty()) return;
-        int remaining = context.limits.get(Limit.EXPIRIES_PER_INPUT); // so that probes are answered in between
-        for (StateKey key; remaining > 0 && (key = deadlines.firstDue()) != null; remaining--) {
-            hide(key);
-            purge(key, isOwnAndDue(key));
+        int maxKeys = context.limits.get(Limit.EXPIRIES_PER_INPUT); // so that probes are answered in between
+        if (!deadlines.isEmpty()) expire(maxKeys);
+        purges.flush();
+        purges.apply(maxKeys);
+    }
+
+    private void expire(int maxKeys) {
+        int remaining = maxKeys;
+        for (; remaining > 0 && deadlines.millisUntilNext() <= 0; remaining--) {
+            long rowId = deadlines.nextRowId();
+            StateKey key = store.visible.table.key(rowId);
+            Entry hidden = hide(rowId, key);
+            if (hidden.hasValueOf(context.originFor(key))) purge(key, hidden, isOwnAndDue(key));
         }
         remaining = purgeOverdue(remaining);
         long sleepNanos = Limit.EXPIRIES_PER_INPUT.crossedIf(remaining == 0)
@@ -69,14 +79,17 @@ final class Expiry {
 
     /** Persists the expiry of values whose deadline passed while the node was down. */
     void onRestored() {
-        deadlines.expiredKeys().forEach(this::hide);
+        for (StateKey key : deadlines.expiredKeys()) hide(store.visible.table.reserve(key), key);
     }
 
-    private void hide(StateKey key) {
-        store.visible.put(key, store.visible.table.get(key));
-        if (store.visible.isInherited(key)) return;
-        Entry merged = store.entryOf(key);
-        store.listener.onReplaced(key, merged, merged);
+    /** Returns the entry that is replicated. */
+    private Entry hide(long rowId, StateKey key) {
+        Entry before = store.visible.table.entry(rowId);
+        store.visible.put(rowId, key, before, before);
+        if (store.visible.isInherited(key)) return Entry.ABSENT;
+        Entry hidden = store.visible.table.entry(rowId);
+        store.listener.onReplaced(key, hidden, hidden);
+        return hidden;
     }
 
     private void trackSteps(long offsetMillis) {
@@ -111,22 +124,31 @@ final class Expiry {
             Predicate<Sibling> isAgreed =
                     sibling -> hasAgreed && sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis;
             deadlines.waitAgain(wait.key(), isInMajority ? wait.turns() + 1 : 0);
-            purge(wait.key(), isOwnAndDue(wait.key()).or(isAgreed));
+            purge(wait.key(), store.entryOf(wait.key()), isOwnAndDue(wait.key()).or(isAgreed));
         }
         return remaining;
     }
 
-    private void purge(StateKey key, Predicate<Sibling> isDue) {
-        Entry entry = store.visible.get(key);
-        List<Sibling> purged = new ArrayList<>(entry.siblings());
-        purged.removeIf(sibling -> !sibling.isExpired() || !isDue.test(sibling));
+    private void purge(StateKey key, Entry entry, Predicate<Sibling> isDue) {
+        List<Sibling> purged = new ArrayList<>(1);
+        boolean isBatched =
+                key.isShared(); // node state is in a log of its own, whose listeners see its updates in order
+        for (Sibling sibling : entry.siblings()) {
+            if (sibling.isExpired() && isDue.test(sibling)) purged.add(sibling);
+            else if (sibling.hasDeadline()) isBatched = false; // the purge of a slot might take it too
+        }
         if (purged.isEmpty()) return;
+        if (!context.isLocalOrigin(purged.getFirst().origin().hash()))
+            CoverageProbe.EXPIRED_VALUE_PURGED_FOR_WRITER.hit();
+        // Beyond a gap, replicas never know that they have all of a purge's slots.
+        if (isBatched && store.hasSeen(entry.context())) {
+            for (Sibling sibling : purged) purges.add(sibling, entry.context().get(sibling.origin()));
+            return;
+        }
         // A value that won leaves a delete in its place. Older writes lose against that, and it tells members with a
         // slower clock that this was an expiry.
         boolean leavesDelete = (Namespaces.isLww(key) || !key.isShared()) && purged.contains(entry.latest());
         Origin origin = context.originFor(key);
-        if (!context.isLocalOrigin(purged.getFirst().origin().hash()))
-            CoverageProbe.EXPIRED_VALUE_PURGED_FOR_WRITER.hit();
         store.purge(origin, key, purged, leavesDelete ? entry.latest() : null);
         context.onLocalWrite(origin);
     }

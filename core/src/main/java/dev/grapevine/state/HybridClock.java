@@ -29,8 +29,13 @@ final class HybridClock {
         return last;
     }
 
+    /** Returns the wall clock of a timestamp. */
+    static long millisOf(long timestamp) {
+        return timestamp >>> 16;
+    }
+
     /** Advances the clock to a received timestamp, unless that is too far ahead. */
     void observe(long timestamp) {
-        if (timestamp > last && timestamp >>> 16 <= wallMillis + MAX_DRIFT_MILLIS) last = timestamp;
+        if (timestamp > last && millisOf(timestamp) <= wallMillis + MAX_DRIFT_MILLIS) last = timestamp;
     }
 }

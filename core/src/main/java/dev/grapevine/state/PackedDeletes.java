@@ -2,8 +2,7 @@ package dev.grapevine.state;
 
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.SortedMap;
 
 /**
  * Deletes in LWW maps, as a hash of the key and a timestamp each, sorted by hash. They are searched where they lie, at the
@@ -24,21 +23,34 @@ final class PackedDeletes {
         newest = max;
     }
 
-    static PackedDeletes of(Map<StateKey, Long> timestamps) {
-        Map<Long, Long> byHash = new TreeMap<>();
-        timestamps.forEach((key, timestamp) -> byHash.merge(key.hash(), timestamp, Math::max));
+    /** @param byHash timestamps by {@link StateKey#hash} */
+    static PackedDeletes of(SortedMap<Long, Long> byHash) {
         ByteBuffer out = ByteBuffer.allocate(byHash.size() * DELETE_BYTES);
         byHash.forEach((hash, timestamp) -> out.putLong(hash).putLong(timestamp));
         return new PackedDeletes(out.flip());
     }
 
-    private int size() {
+    /** Gets a delete. */
+    interface Visitor {
+        void accept(long hash, long timestamp);
+    }
+
+    void forEach(Visitor visitor) {
+        for (int index = 0; index < size(); index++)
+            visitor.accept(bytes.getLong(index * DELETE_BYTES), timestamp(index));
+    }
+
+    int size() {
         return bytes.limit() / DELETE_BYTES;
     }
 
-    /** Leaves room for the timestamp of a later write. */
+    /** Returns the timestamp with which a delete is listed. It leaves room for that of a later write. */
+    static long clamp(long timestamp) {
+        return Math.min(timestamp, Long.MAX_VALUE - 1);
+    }
+
     private long timestamp(int index) {
-        return Math.min(bytes.getLong(index * DELETE_BYTES + Long.BYTES), Long.MAX_VALUE - 1);
+        return clamp(bytes.getLong(index * DELETE_BYTES + Long.BYTES));
     }
 
     /** Returns the highest timestamp; 0 if there is none. */

@@ -29,6 +29,7 @@ final class ReplicaContext {
         REQUEST_RETIRED,
         EXPIRE_NODE_STATE,
         EXPIRE_VALUES,
+        PURGE,
         EXPIRE,
         AUDIT,
         NEXT_SLICE

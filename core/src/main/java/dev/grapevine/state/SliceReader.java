@@ -57,10 +57,15 @@ final class SliceReader {
                 Entry entry = slot.requireEntry();
                 remainingBytes -= entry.valueBytes();
                 // Other slots come and go as each replica prunes its version vectors.
-                if (entry.hasValueOf(log.origin))
+                if (entry.hasValueOf(log.origin) && isAudited(slot.key(), entry))
                     items.add(new Item(slot.key(), entry, hash(slot.key(), entry, log.origin)));
             }
         return new Part(new VersionRange(range.origin(), range.from(), to), items);
+    }
+
+    /** Deletes and purges are collected by each replica in its own time. */
+    static boolean isAudited(StateKey key, Entry entry) {
+        return !(key.isShared() && entry.isDelete()) && !Purge.isKey(key);
     }
 
     private static int hash(StateKey key, Entry entry, Origin origin) {

@@ -74,6 +74,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private final ChangePublisher changes;
     private final LwwDeletes lwwDeletes;
     private final RestartGrace restartGrace;
+    private final Purges purges;
     private final Expiry expiry;
     private final MajorityClock majorityClock;
     private final HistoryGuard history;
@@ -139,11 +140,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         lwwDeletes = new LwwDeletes(context);
         restartGrace = new RestartGrace(context);
         majorityClock = new MajorityClock(context, outbox);
-        expiry = new Expiry(context, majorityClock);
+        purges = new Purges(context);
+        expiry = new Expiry(context, majorityClock, purges);
         history = new HistoryGuard(context, outbox, reconciliation, waits, limit, scuttlebutt::begin, newGeneration);
         laggards = new Laggards(context, limit);
         checkpointer = new Checkpointer(context, history, laggards, lwwDeletes, majorityClock, limit);
-        audits = new Audits(context, outbox, rounds, limit, this::complete);
+        audits = new Audits(context, outbox, rounds, limit, purges, this::complete);
         store.listener = this::onReplaced;
         store.checkpoints.onGapClosed = () -> publish(new StateEvent.GapClosed());
     }
@@ -163,7 +165,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
 
     private void onReplaced(StateKey key, Entry before, Entry after) {
         reconciliation.onReplaced(key, before, after);
-        lwwDeletes.onReplaced(key, after);
+        lwwDeletes.onReplaced(key, before, after);
+        purges.onReplaced(key, after);
         limit.onReplaced(key, after);
         laggards.onReplaced(key, after);
         sets.onReplaced(key, after);
@@ -327,7 +330,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         activeLoader.add(batch.items(), batch.intact());
         if (batch.more()) return;
         // All of it is already persisted.
-        store.listener = (key, before, after) -> lwwDeletes.onReplaced(key, after);
+        store.listener = (key, before, after) -> {
+            lwwDeletes.onReplaced(key, before, after);
+            purges.onReplaced(key, after);
+        };
         activeLoader.fill(store, context.nodeStateOrigin);
         store.listener = this::onReplaced;
         if (persister != null) persister.onRestored(activeLoader);
@@ -382,7 +388,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 case EXPIRE_NODE_STATE -> {
                     if (lwwDeletes.removeFromNodeState()) context.schedule(due, context.nowNanos);
                 }
-                case SERVE, WATCH, ADMIT, EXPIRE, EXPIRE_VALUES -> {} // every input looks at these
+                case SERVE, WATCH, ADMIT, EXPIRE, EXPIRE_VALUES, PURGE -> {} // every input looks at these
             }
         }
         reconciliation.tick(node::isReceivingFrom);

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * ways: by reading another store's slots in order, provided it has completed what that store has collected ({@link
  * Segment}, {@link OriginLog}), or by a full reconciliation ({@link #reconcile}).
  *
- * <p>Entries with equal version vectors have equal values. A stale copy that also carries a new write, from a node that
+ * <p>Entries with equal version vectors have equal values, once both replicas have the same {@link Purge}s. A stale copy that also carries a new write, from a node that
  * was unreachable, would break that: the store ignores its old value, but the tombstone that explains why was
  * collected. So the store repeats the delete ({@link #repeatDeletes}).
  *
@@ -294,6 +294,14 @@ public final class StateStore {
         write(localOrigin, key, entry -> entry.without(purged, winner).with(localOrigin, version));
     }
 
+    /** Applies a purge to one of its slots. This is no update. */
+    void purgeLocally(long rowId, Purge purge) {
+        StateKey key = visible.table.key(rowId);
+        Entry before = visible.table.entry(rowId);
+        Entry after = purge.applyTo(key, before);
+        if (!after.hasSiblingsOf(before)) replace(rowId, key, before, after);
+    }
+
     /**
      * Adds a new version to each entry whose vector lacks the write that replaced a value.
      *
@@ -433,6 +441,10 @@ public final class StateStore {
 
     /** Replaces a key's entry. */
     void replace(StateKey key, Entry before, Entry merged) {
+        replace(visible.table.reserve(key), key, before, merged);
+    }
+
+    private void replace(long rowId, StateKey key, Entry before, Entry merged) {
         Entry after = siblingLimit.apply(key, merged);
         assert before.context().isCoveredBy(after.context()::covers)
                 : "a key's version vector only grows, except by collection";
@@ -440,7 +452,6 @@ public final class StateStore {
                 : "an entry's version vector covers its values";
         siblingLimit.hasRoomAgain(key, after); // a local write carries the drop to the others
         visible.markCurrent(key);
-        long rowId = visible.table.reserve(key);
         replaceId(rowId, key, before, after);
         VersionVector vector = after.context();
         for (int i = 0; i < vector.size(); i++) {
@@ -451,7 +462,7 @@ public final class StateStore {
             log.move(rowId, old, vector.version(i));
             logs.onLogChanged(log);
         }
-        collector.onChanged(key, after);
+        collector.onChanged(rowId, key, after);
         visible.put(rowId, key, before.isAbsent() ? visible.table.entry(rowId) : before, after); // it may be inherited
         if (!hasIds && Limit.UNINDEXED_ENTRIES.crossedIf(size() + tombstones() > maxUnindexed)) indexIds();
 
@@ -486,9 +497,13 @@ public final class StateStore {
 
     /** Prunes a key's version vector to that of {@code after}, or drops the entry for {@link Entry#ABSENT}. */
     void collect(StateKey key, Entry before, Entry after) {
+        collect(visible.table.reserve(key), key, before, after);
+    }
+
+    /** Likewise, for a caller that has the key's row id. */
+    void collect(long rowId, StateKey key, Entry before, Entry after) {
         assert after.context().isCoveredBy(before.context()::covers) : "collection adds no version";
         assert before.siblings().containsAll(after.siblings()) : "collection adds no value";
-        long rowId = visible.table.reserve(key);
         VersionVector vector = before.context();
         for (int i = 0; i < vector.size(); i++) {
             OriginLog log = logs.get(vector.origin(i));
@@ -503,8 +518,7 @@ public final class StateStore {
 
     private void collectMerged(long rowId, StateKey key, Entry before, Entry after) {
         replaceId(rowId, key, before, after);
-        collector.onChanged(key, after);
-
+        collector.onChanged(rowId, key, after);
         checkpoints.onReplaced(key, before, after);
         listener.onReplaced(key, before, after);
     }

@@ -41,7 +41,7 @@ final class VisibleEntries {
     }
 
     private static long hashIfDeleted(StateKey key, Entry entry) {
-        return !entry.siblings().isEmpty() && entry.latest().value().isDelete() ? entry.contentHash(key) : 0;
+        return entry.isDelete() ? entry.contentHash(key) : 0;
     }
 
     /** Returns the visible entry, unless it belongs to an ended process; {@link Entry#ABSENT} for none. */
@@ -61,15 +61,14 @@ final class VisibleEntries {
     /** Like {@link #put(StateKey, Entry)}, for a caller that has the key's row id and the entry in that row. */
     void put(long rowId, StateKey key, Entry before, Entry entry) {
         boolean hasDeadline = before.hasDeadline() || entry.hasDeadline();
-        Entry after = hasDeadline ? deadlines.onReplaced(key, before, entry) : entry;
+        Entry after = hasDeadline ? deadlines.onReplaced(rowId, key, before, entry) : entry;
         usage.onReplaced(rowId, key, before, after);
         if (after.isAbsent()) table.remove(rowId, key);
         else table.set(rowId, key, after);
         if (Checkpoint.isKey(key)) return;
         if (before.hasValue() != after.hasValue() && !Namespaces.isAnnouncement(key))
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
-        if (before.hasSiblingsOf(after)
-                && (!hasDeadline || before.liveSiblings().equals(after.liveSiblings()))) return;
+        if (before.hasSiblingsOf(after) && (!hasDeadline || before.hasLiveSiblingsOf(after))) return;
         contentHash ^= before.contentHash(key) ^ after.contentHash(key);
         deletesHash ^= hashIfDeleted(key, before) ^ hashIfDeleted(key, after);
 

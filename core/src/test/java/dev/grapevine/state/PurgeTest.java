@@ -29,8 +29,8 @@ class PurgeTest {
         int allowed = (1 << 20) / 16 / 256;
         assertThat(cluster.nodes[1].store().entries()).hasSizeLessThan(allowed + 50 * 10); // ten seconds' worth
         assertThat(sharedUpdates(cluster).getLast())
-                .as("a write and a purge each")
-                .isEqualTo(6_000);
+                .as("the writes, and a purge in each interval")
+                .isEqualTo(3_000 + 60 * 5);
     }
 
     /** If all did, there would be N writes per delete, each replicated to N members. */
@@ -54,8 +54,8 @@ class PurgeTest {
         cluster.runFor(120 * SECOND);
 
         assertThat(sharedUpdates(cluster).stream().reduce(0L, Long::sum))
-                .as("a write, a purge and a removal each, and one checkpoint")
-                .isEqualTo(3L * keys + 1);
+                .as("the writes, one purge and one checkpoint")
+                .isEqualTo(keys + 2L);
         for (StateReplica node : cluster.nodes)
             assertThat(node.store().entries()).isEmpty();
     }
@@ -82,7 +82,7 @@ class PurgeTest {
         cluster.runFor(30 * SECOND);
 
         assertThat(sharedUpdates(cluster))
-                .isEqualTo(writerRestarts ? List.of(2L, 0L, 0L, 0L, 0L) : List.of(0L, 0L, 0L, 4L, 0L));
+                .isEqualTo(writerRestarts ? List.of(1L, 0L, 0L, 0L, 0L) : List.of(0L, 0L, 0L, 3L, 0L));
         for (StateReplica node : cluster.nodes) {
             assertThat(Stores.valueBytes(node.store())).isZero();
             assertThat(node.store().visible.deadlines.isEmpty()).isTrue();
