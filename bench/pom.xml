@@ -16,6 +16,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-coordination</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-jackson</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>

@@ -9,6 +9,7 @@ import dev.grapevine.bench.membership.ContentionSuite;
 import dev.grapevine.bench.membership.JoinSuite;
 import dev.grapevine.bench.membership.MembershipSuite;
 import dev.grapevine.bench.rpc.RpcSuite;
+import dev.grapevine.bench.service.ServiceSuite;
 import dev.grapevine.bench.state.StateSuite;
 import dev.grapevine.bench.sweep.SweepSuite;
 import dev.grapevine.bench.topics.TopicsSuite;
@@ -29,6 +30,7 @@ import picocli.CommandLine.Option;
         commandListHeading = "Suites:%n",
         subcommands = {
             AppSuite.class,
+            ServiceSuite.class,
             TopicsSuite.class,
             StateSuite.class,
             RpcSuite.class,

@@ -24,8 +24,9 @@ class MainTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            flow                          | name one of the suites app, topics
+            flow                          | name one of the suites app, service
             app rpc                       | there is no workload rpc
+            service rpc                   | there is no row rpc
             app --runs 0                  | --runs must be at least 1
             topics --libraries infinispan | cannot measure infinispan
             topics --members 65           | --members must be from 2 to 64

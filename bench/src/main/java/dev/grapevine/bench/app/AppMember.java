@@ -1,5 +1,6 @@
 package dev.grapevine.bench.app;
 
+import static dev.grapevine.bench.harness.Callers.await;
 import static dev.grapevine.bench.harness.Callers.payload;
 import static dev.grapevine.bench.harness.Callers.random;
 
@@ -10,14 +11,11 @@ import dev.grapevine.bench.harness.SharedCounters;
 import dev.grapevine.bench.harness.Worker;
 import dev.grapevine.bench.library.Peer;
 import dev.grapevine.bench.library.Placement;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -27,7 +25,6 @@ final class AppMember {
     private static final int WINDOW = 4096; // messages of one publisher that have not been delivered
     private static final int BURST = 64;
     private static final int KEYS = 1000; // of the workloads that wait for each write
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     /** Opens what the workload needs. All members do so, also those that only answer. */
     record Prepare(Workload workload) implements Request.Action {
@@ -42,17 +39,6 @@ final class AppMember {
         @Override
         public Long run(Worker worker) throws Exception {
             return load(worker, workload).runUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis));
-        }
-    }
-
-    /** Writes a mark, and waits for those of all members. The writes before them have then arrived too. */
-    record AwaitWrites(long mark) implements Request.Action {
-        @Override
-        public void perform(Worker worker) throws Exception {
-            Peer.ReplicatedMap map = worker.peer().map();
-            map.put("mark-" + worker.placement().index() + "-" + mark, new byte[1])
-                    .join();
-            await(() -> IntStream.range(0, Workload.MEMBERS).allMatch(i -> map.get("mark-" + i + "-" + mark) != null));
         }
     }
 
@@ -142,13 +128,5 @@ final class AppMember {
             await(() -> published.get() == delivered.get(self));
             return published.get() - first;
         };
-    }
-
-    private static void await(BooleanSupplier condition) {
-        for (long end = System.nanoTime() + PATIENCE.toNanos();
-                !condition.getAsBoolean();
-                LockSupport.parkNanos(100_000))
-            if (System.nanoTime() > end)
-                throw new IllegalStateException("no progress for " + PATIENCE.toSeconds() + " s");
     }
 }

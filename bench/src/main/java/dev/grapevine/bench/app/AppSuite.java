@@ -1,5 +1,6 @@
 package dev.grapevine.bench.app;
 
+import dev.grapevine.bench.harness.AwaitWrites;
 import dev.grapevine.bench.harness.Cluster;
 import dev.grapevine.bench.harness.Comparison;
 import dev.grapevine.bench.harness.Usage;
@@ -108,7 +109,7 @@ public final class AppSuite extends Comparison {
     private long run(Cluster cluster, Workload workload, int millis) throws IOException {
         long count = Cluster.sum(cluster.ask(0, workload.actors(), new AppMember.Run(workload, millis)));
         if (workload.operation() == Workload.Operation.PUT || workload.operation() == Workload.Operation.PUT_AWAITED)
-            cluster.askAll(new AppMember.AwaitWrites(++marks));
+            cluster.askAll(new AwaitWrites(++marks));
         return count;
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.bench.harness;
 
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -8,9 +9,13 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** Threads that call a library in a closed loop, and what they send. */
 public final class Callers {
+    private static final Duration PATIENCE = Duration.ofSeconds(50);
+
     private Callers() {}
 
     /** One operation. */
@@ -40,6 +45,15 @@ public final class Callers {
             count++;
         } while (System.nanoTime() < endNanos);
         return count;
+    }
+
+    /** @throws IllegalStateException if the condition does not come true */
+    public static void await(BooleanSupplier condition) {
+        for (long end = System.nanoTime() + PATIENCE.toNanos();
+                !condition.getAsBoolean();
+                LockSupport.parkNanos(100_000))
+            if (System.nanoTime() > end)
+                throw new IllegalStateException("no progress for " + PATIENCE.toSeconds() + " s");
     }
 
     public static int random(int bound) {

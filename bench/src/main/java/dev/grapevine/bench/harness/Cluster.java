@@ -80,6 +80,11 @@ public final class Cluster implements AutoCloseable {
         askAll(new AwaitMembers(count));
     }
 
+    /** Kills the process of the last member, as a crash would. */
+    public void killLast() {
+        members.removeLast().close();
+    }
+
     public <R> R ask(int member, Request<R> request) throws IOException {
         return members.get(member).ask(request, timeout);
     }

@@ -76,6 +76,15 @@ public record Usage(
         }
     }
 
+    /** Returns the bytes of the heap that are in use after a full collection. */
+    public record LiveHeapBytes() implements Request<Long> {
+        @Override
+        public Long run(Worker worker) {
+            System.gc();
+            return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+        }
+    }
+
     /** Adds up the results of {@link OfProcess}, and reads the packet counters. */
     static Usage of(List<long[]> processes) throws IOException {
         double[] sum = new double[5];

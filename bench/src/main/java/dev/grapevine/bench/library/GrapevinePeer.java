@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.ORSet;
 import dev.grapevine.PNCounter;
 import dev.grapevine.RingOptions;
 import dev.grapevine.RpcMethod;
@@ -14,12 +15,17 @@ import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.RateLimit;
 import dev.grapevine.coordination.RateLimiter;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.jackson.JacksonCodec;
 import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -34,7 +40,9 @@ public final class GrapevinePeer implements Peer {
     private final Grapevine node;
     private final Placement placement;
     private final boolean awaitsPublish;
+    private final List<Object> heldLocks = new CopyOnWriteArrayList<>(); // so that none looks forgotten
     private @Nullable Coordination coordination;
+    private @Nullable LwwMap<Profile> profiles;
 
     public GrapevinePeer(Library variant, Placement placement) throws IOException, GeneralSecurityException {
         this.placement = placement;
@@ -126,6 +134,24 @@ public final class GrapevinePeer implements Peer {
             }
 
             @Override
+            public CompletableFuture<?> put(String key, byte[] value, Duration timeToLive) {
+                return map.put(key, value, timeToLive);
+            }
+
+            @Override
+            public CompletableFuture<?> remove(String key) {
+                return map.remove(key);
+            }
+
+            @Override
+            public void onNewKey(Consumer<byte[]> listener) {
+                map.onChange(change -> {
+                    byte[] value = change.value();
+                    if (value != null) listener.accept(value);
+                });
+            }
+
+            @Override
             public byte @Nullable [] get(String key) {
                 return map.get(key).orElse(null);
             }
@@ -153,6 +179,30 @@ public final class GrapevinePeer implements Peer {
         return (key, value) -> map.put(key, value).join().replicatedToQuorum().join();
     }
 
+    @Override
+    public BiConsumer<String, byte[]> durablePut() {
+        LwwMap<byte[]> map = lwwMap();
+        return (key, value) -> {
+            CompletableFuture<?> accepted = map.put(key, value);
+            node.state().flush().join();
+            accepted.join();
+        };
+    }
+
+    @Override
+    public Map<String, Profile> profiles(Map<String, Profile> entries) {
+        if (profiles == null) profiles = node.state().lwwMap("profiles", JacksonCodec.of(Profile.class));
+        if (!entries.isEmpty()) profiles.putAll(entries).join();
+        return profiles.asMap();
+    }
+
+    @Override
+    public Iterable<String> set(Set<String> elements) {
+        ORSet<String> set = node.state().set("set", Codec.STRING);
+        if (!elements.isEmpty()) set.addAll(elements).join();
+        return set.asSet();
+    }
+
     private LwwMap<byte[]> lwwMap() {
         return node.state().lwwMap("bench", Codec.BYTES);
     }
@@ -167,6 +217,12 @@ public final class GrapevinePeer implements Peer {
     public Consumer<String> lockAndUnlock() {
         Coordination group = coordination();
         return name -> group.lock(name).acquire(PATIENCE).join().close();
+    }
+
+    @Override
+    public Consumer<String> lockForGood() {
+        Coordination group = coordination();
+        return name -> heldLocks.add(group.lock(name).acquire(PATIENCE).join());
     }
 
     @Override

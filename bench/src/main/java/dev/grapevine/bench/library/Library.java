@@ -24,6 +24,8 @@ public enum Library {
     PERSISTENT("Grapevine, with a data directory"),
     JGROUPS_UDP("JGroups, UDP", "JGroupsPeer"),
     REDISSON("Redisson", "RedissonPeer"),
+    /** A server that fsyncs each write. */
+    REDIS("Redis", "RedisPeer"),
     SCALECUBE("ScaleCube", "ScalecubePeer"),
     PEKKO("Pekko", "PekkoPeer"),
     /** A program in Go, which the suite {@code membership} starts. */

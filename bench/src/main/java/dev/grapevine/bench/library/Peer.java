@@ -1,5 +1,8 @@
 package dev.grapevine.bench.library;
 
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -49,6 +52,14 @@ public interface Peer {
         /** Completes when the local member has the write. A library without an asynchronous put blocks. */
         CompletableFuture<?> put(String key, byte[] value);
 
+        default CompletableFuture<?> put(String key, byte[] value, Duration timeToLive) {
+            throw new UnsupportedOperationException();
+        }
+
+        default CompletableFuture<?> remove(String key) {
+            throw new UnsupportedOperationException();
+        }
+
         byte @Nullable [] get(String key);
 
         /** Returns the number of entries in this member's own replica. */
@@ -61,6 +72,11 @@ public interface Peer {
 
         /** Returns when all members have this write and the earlier ones. */
         default void putEverywhere(String key, byte[] value) {
+            throw new UnsupportedOperationException();
+        }
+
+        /** Passes on the value of each new key, whoever wrote it. Do not overwrite keys meanwhile. */
+        default void onNewKey(Consumer<byte[]> listener) {
             throw new UnsupportedOperationException();
         }
 
@@ -103,6 +119,21 @@ public interface Peer {
         throw new UnsupportedOperationException();
     }
 
+    /** Writes these entries to a replicated map of objects, and returns a live view of this member's replica. */
+    default Map<String, Profile> profiles(Map<String, Profile> entries) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Like {@link #profiles}, for a replicated set. A library that has none uses the keys of a map. */
+    default Iterable<String> set(Set<String> elements) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Returns a put that waits until the write is fsynced. */
+    default BiConsumer<String, byte[]> durablePut() {
+        throw new UnsupportedOperationException();
+    }
+
     /** Returns a put that waits until another member has the write too, so that it survives a crash of this one. */
     default BiConsumer<String, byte[]> synchronousPut() {
         throw new UnsupportedOperationException();
@@ -115,6 +146,11 @@ public interface Peer {
 
     /** Returns an operation that acquires the lock of a name and releases it, and waits for both. */
     default Consumer<String> lockAndUnlock() {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Returns an operation that waits for the lock of a name, and never releases it. */
+    default Consumer<String> lockForGood() {
         throw new UnsupportedOperationException();
     }
 

@@ -24,8 +24,13 @@ public enum Figure {
     SYNC_SECONDS("sync of a new member, s per million entries"),
     SYNCED_SHARE("share of the map that the new member got while it was watched"),
     SYNC_CPU_MICROS("CPU time per synced entry, µs"),
+    SETTLE_SECONDS("until the members are at rest, s"),
+    MISSED_PERCENT("keys that listeners missed, %"),
+    LOCK_FREE_SECONDS("until the lock is free, s"),
 
     CPU_MICROS("CPU time per operation, µs"),
+    TOTAL_CPU_MICROS("CPU time with the JIT compilers, µs"),
+    COMPILER_MICROS("CPU time of the JIT compilers per operation, µs"),
     COLLECTOR_SHARE("the collector's share of the CPU time"),
     /** Above 0.25 the JVMs were not warm. */
     COMPILER_SHARE("time of the JIT compilers, relative to the other CPU time"),

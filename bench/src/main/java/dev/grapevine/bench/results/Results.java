@@ -81,6 +81,23 @@ public record Results(Setup setup, List<Run> runs) {
                 .toArray();
     }
 
+    /**
+     * Like {@link #ratios}, but above 1 is better for every figure. Equal figures give 1, even two zeros, and a failure
+     * of the library itself gives 0.
+     */
+    public double[] advantages(Library library, List<Library> peers, Scenario scenario, Figure figure) {
+        return runsOf(library)
+                .mapToDouble(run -> {
+                    if (run.of(scenario).map(Measurement::failure).isPresent()) return 0;
+                    double own = run.figure(scenario, figure);
+                    double best = best(run.number, peers, scenario, figure);
+                    return own == best ? 1 : figure.isHigherBetter() ? own / best : best / own;
+                })
+                .filter(ratio -> !Double.isNaN(ratio))
+                .sorted()
+                .toArray();
+    }
+
     private double best(int number, List<Library> peers, Scenario scenario, Figure figure) {
         DoubleStream figures = peers.stream()
                 .mapToDouble(peer -> runsOf(peer)

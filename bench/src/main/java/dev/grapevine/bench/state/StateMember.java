@@ -7,7 +7,6 @@ import dev.grapevine.bench.harness.Worker;
 import dev.grapevine.bench.library.Peer;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -76,15 +75,6 @@ final class StateMember {
                 return count;
             });
             return new Reads(reads, misses.get(), System.nanoTime() - start);
-        }
-    }
-
-    /** Returns the live heap in bytes. */
-    record MeasureHeap() implements Request<Long> {
-        @Override
-        public Long run(Worker worker) {
-            System.gc();
-            return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
         }
     }
 

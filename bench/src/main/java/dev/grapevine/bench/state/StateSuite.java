@@ -55,12 +55,12 @@ public final class StateSuite extends Comparison {
     private void measure(Cluster cluster) throws IOException, InterruptedException {
         cluster.askAll(new StateMember.CountEntries());
         Thread.sleep(500);
-        long emptyHeap = cluster.ask(1, new StateMember.MeasureHeap());
+        long emptyHeap = cluster.ask(1, new Usage.LiveHeapBytes());
         Map<Figure, Double> figures = new EnumMap<>(Figure.class);
         try {
             long present = writeAlone(cluster, writeTogether(cluster, figures), figures);
             figures.put(Figure.ENTRIES, (double) present);
-            double heap = cluster.ask(1, new StateMember.MeasureHeap()) - emptyHeap;
+            double heap = cluster.ask(1, new Usage.LiveHeapBytes()) - emptyHeap;
             figures.put(Figure.HEAP_BYTES_PER_ENTRY, heap / cluster.ask(1, new StateMember.CountEntries()));
             read(cluster, Math.max(1, present / MEMBERS / 2), figures);
             sync(cluster, present, figures);

@@ -4,6 +4,8 @@ import com.hazelcast.cluster.Member;
 import com.hazelcast.config.Config;
 import com.hazelcast.config.InMemoryFormat;
 import com.hazelcast.config.JoinConfig;
+import com.hazelcast.core.EntryAdapter;
+import com.hazelcast.core.EntryEvent;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.IExecutorService;
@@ -17,6 +19,7 @@ import dev.grapevine.bench.library.JvmOptions;
 import dev.grapevine.bench.library.Library;
 import dev.grapevine.bench.library.Peer;
 import dev.grapevine.bench.library.Placement;
+import dev.grapevine.bench.library.Profile;
 import io.github.bucket4j.BucketConfiguration;
 import io.github.bucket4j.distributed.proxy.ProxyManager;
 import io.github.bucket4j.grid.hazelcast.Bucket4jHazelcast;
@@ -26,11 +29,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,7 +91,8 @@ public final class HazelcastPeer implements Peer {
         Config config = new Config().setClusterName(placement.cluster());
         config.setProperty("hazelcast.logging.type", "none").setProperty("hazelcast.phone.home.enabled", "false");
         config.setProperty("hazelcast.wait.seconds.before.join", "0");
-        config.getReplicatedMapConfig(NAME).setInMemoryFormat(InMemoryFormat.OBJECT);
+        for (String name : List.of(NAME, "profiles", "set"))
+            config.getReplicatedMapConfig(name).setInMemoryFormat(InMemoryFormat.OBJECT);
         config.getNetworkConfig().setPort(placement.port()).setPortAutoIncrement(false);
         config.getNetworkConfig().getInterfaces().setEnabled(true).addInterface(Placement.HOST);
         JoinConfig join = config.getNetworkConfig().getJoin();
@@ -136,12 +143,34 @@ public final class HazelcastPeer implements Peer {
 
     @Override
     public ReplicatedMap map() {
-        Map<String, byte[]> map = instance.getReplicatedMap(NAME);
+        com.hazelcast.replicatedmap.ReplicatedMap<String, byte[]> map = instance.getReplicatedMap(NAME);
         return new ReplicatedMap() {
             @Override
             public CompletableFuture<?> put(String key, byte[] value) {
                 map.put(key, value);
                 return DONE;
+            }
+
+            @Override
+            public CompletableFuture<?> put(String key, byte[] value, Duration timeToLive) {
+                map.put(key, value, timeToLive.toMillis(), TimeUnit.MILLISECONDS);
+                return DONE;
+            }
+
+            @Override
+            public CompletableFuture<?> remove(String key) {
+                map.remove(key);
+                return DONE;
+            }
+
+            @Override
+            public void onNewKey(Consumer<byte[]> listener) {
+                map.addEntryListener(new EntryAdapter<String, byte[]>() {
+                    @Override
+                    public void entryAdded(EntryEvent<String, byte[]> event) {
+                        listener.accept(event.getValue());
+                    }
+                });
             }
 
             @Override
@@ -159,6 +188,26 @@ public final class HazelcastPeer implements Peer {
                 return 32; // it has no asynchronous put
             }
         };
+    }
+
+    @Override
+    public Map<String, Profile> profiles(Map<String, Profile> entries) {
+        Map<String, Profile> map = instance.getReplicatedMap("profiles");
+        map.putAll(entries);
+        return map;
+    }
+
+    /** An ISet lives on one member, so that a pass over it would cross the network. */
+    @Override
+    public Iterable<String> set(Set<String> elements) {
+        Map<String, Boolean> map = instance.getReplicatedMap("set");
+        map.putAll(elements.stream().collect(Collectors.toMap(element -> element, element -> true)));
+        return () -> map.keySet().iterator();
+    }
+
+    @Override
+    public Consumer<String> lockForGood() {
+        return instance.<String, byte[]>getMap(NAME)::lock;
     }
 
     @Override

@@ -15,17 +15,10 @@ public final class RedissonPeer implements Peer {
     private final RedissonClient client;
 
     public RedissonPeer(Library variant, Placement placement) throws IOException {
-        if (placement.index() == 0) startServer(placement.port());
+        if (placement.index() == 0) RedisPeer.startServer(placement);
         Config config = new Config();
         config.useSingleServer().setAddress("redis://" + placement.seed());
         client = Redisson.create(config);
-    }
-
-    private static void startServer(int port) throws IOException {
-        Process server =
-                new ProcessBuilder("redis-server", "--bind", Placement.HOST, "--port", "" + port, "--save", "").start();
-        if (server.inputReader().lines().noneMatch(line -> line.contains("Ready to accept connections")))
-            throw new IOException("redis-server has ended");
     }
 
     @Override
