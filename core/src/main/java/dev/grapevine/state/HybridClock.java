@@ -25,13 +25,18 @@ final class HybridClock {
 
     /** Returns a timestamp greater than all earlier ones, for a write that was made {@code ageMillis} ago. */
     long next(long ageMillis) {
-        last = Math.max((wallMillis - ageMillis) << 16, last + 1);
+        last = Math.max(timestampOf(wallMillis - ageMillis), last + 1);
         return last;
     }
 
     /** Returns the wall clock of a timestamp. */
     static long millisOf(long timestamp) {
         return timestamp >>> 16;
+    }
+
+    /** Returns the first timestamp of a millisecond. */
+    static long timestampOf(long millis) {
+        return millis << 16;
     }
 
     /** Advances the clock to a received timestamp, unless that is too far ahead. */

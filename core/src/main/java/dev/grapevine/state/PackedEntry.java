@@ -15,17 +15,20 @@ import org.jspecify.annotations.Nullable;
  * <li>The name: its size in two bytes, with {@link #WIDE} if it is UTF-16 instead of Latin-1, and its characters.
  * <li>The value of the {@linkplain Entry#latest latest} sibling, which is all that most reads need. A value is its size
  *     plus one, or 0 for a delete or none, and its bytes.
- * <li>The version vector: its size, and the run id and version of each origin.
- * <li>The siblings: their number and the index of the latest; for each, the index of its origin in the vector, its
- *     version, its timestamp and, except for the latest, its value.
- * <li>Only if a sibling has a deadline: that of each.
+ * <li>The size of the version vector plus one, or {@link #ONE_WRITE} if the entry has no other history than its one sibling. Then the
+ *     run id and version of each origin.
+ * <li>Except for one write: the number of siblings, and the index of the latest.
+ * <li>For each sibling, except for one write, the index of its origin in the vector and its version. Then its timestamp in two parts,
+ *     its deadline as the distance from that, and, except for the latest, its value.
  * </ol>
  */
 final class PackedEntry {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle CHARS = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.LITTLE_ENDIAN);
     private static final int WIDE = 0x8000;
+    private static final int ONE_WRITE = 0;
     private static final int MAX_NUMBER_BYTES = 9;
+    private static final long DISTANCE_MASK = 2 * Sibling.MAX_DEADLINE_MILLIS - 1; // a negative one wraps around
     private static final int MAX_VALUE_BYTES = 1024; // beyond it, packing copies much and saves little
 
     private final byte[] bytes;
@@ -52,29 +55,36 @@ final class PackedEntry {
         VersionVector vector = entry.context();
         List<Sibling> siblings = entry.siblings();
         byte[] packedName = packName(name);
-        int maxBytes = packedName.length + MAX_NUMBER_BYTES * (2 + 2 * vector.size() + 4 * siblings.size());
-        boolean hasDeadline = entry.hasDeadline();
-        if (hasDeadline) maxBytes += MAX_NUMBER_BYTES * siblings.size();
-        for (int i = 0; i < siblings.size(); i++)
-            maxBytes += siblings.get(i).value().size();
+        int maxBytes = packedName.length
+                + MAX_NUMBER_BYTES * (2 + 2 * vector.size() + 5 * siblings.size())
+                + (int) entry.valueBytes();
+        boolean isOneWrite = vector.size() == 1
+                && siblings.size() == 1
+                && siblings.getFirst().version() == vector.version(0);
         PackedEntry out = new PackedEntry(Arrays.copyOf(packedName, maxBytes));
         int latest = siblings.isEmpty() ? 0 : entry.latestIndex();
         out.writeValue(siblings.isEmpty() ? Value.DELETED : siblings.get(latest).value());
-        out.writeVarint(vector.size());
+        out.writeVarint(isOneWrite ? ONE_WRITE : vector.size() + 1);
         for (int i = 0; i < vector.size(); i++) {
             out.writeLong(vector.origin(i).runId());
             out.writeVarint(vector.version(i));
         }
-        out.writeVarint(siblings.size());
-        out.writeVarint(latest);
+        if (!isOneWrite) {
+            out.writeVarint(siblings.size());
+            out.writeVarint(latest);
+        }
         for (int i = 0; i < siblings.size(); i++) {
             Sibling sibling = siblings.get(i);
-            out.writeVarint(vector.indexOf(sibling.origin()));
-            out.writeVarint(sibling.version());
-            out.writeVarint(sibling.timestamp());
+            if (!isOneWrite) {
+                out.writeVarint(vector.indexOf(sibling.origin()));
+                out.writeVarint(sibling.version());
+            }
+            long millis = HybridClock.millisOf(sibling.timestamp());
+            out.writeVarint(millis);
+            out.writeVarint(sibling.timestamp() - HybridClock.timestampOf(millis));
+            out.writeVarint(sibling.hasDeadline() ? 1 + ((sibling.deadlineMillis() - millis) & DISTANCE_MASK) : 0);
             if (i != latest) out.writeValue(sibling.value());
         }
-        if (hasDeadline) for (Sibling sibling : siblings) out.writeVarint(sibling.deadlineMillis());
         return Arrays.copyOf(out.bytes, out.position);
     }
 
@@ -118,25 +128,26 @@ final class PackedEntry {
     static Entry entry(byte[] packed, String owner) {
         PackedEntry in = new PackedEntry(packed);
         Value latestValue = in.readValue();
-        Origin[] origins = new Origin[in.readInt()];
+        int shape = in.readInt();
+        boolean isOneWrite = shape == ONE_WRITE;
+        Origin[] origins = new Origin[isOneWrite ? 1 : shape - 1];
         long[] versions = new long[origins.length];
         for (int i = 0; i < origins.length; i++) {
             long runId = in.readLong();
             origins[i] = owner.isEmpty() ? Origin.writer(runId) : new Origin(owner, runId, false);
             versions[i] = in.readVarint();
         }
-        Sibling[] siblings = new Sibling[in.readInt()];
-        int latest = in.readInt();
-        for (int i = 0; i < siblings.length; i++)
+        Sibling[] siblings = new Sibling[isOneWrite ? 1 : in.readInt()];
+        int latest = isOneWrite ? 0 : in.readInt();
+        for (int i = 0; i < siblings.length; i++) {
+            Origin origin = origins[isOneWrite ? 0 : in.readInt()];
+            long version = isOneWrite ? versions[0] : in.readVarint();
+            long millis = in.readVarint();
+            long timestamp = HybridClock.timestampOf(millis) + in.readVarint();
+            long distance = in.readVarint();
+            long deadlineMillis = distance == 0 ? 0 : (millis + distance - 1) & DISTANCE_MASK;
             siblings[i] = new Sibling(
-                    origins[in.readInt()],
-                    in.readVarint(),
-                    in.readVarint(),
-                    i == latest ? latestValue : in.readValue());
-        for (int i = 0; in.position < packed.length; i++) {
-            Sibling read = siblings[i];
-            siblings[i] =
-                    new Sibling(read.origin(), read.version(), read.timestamp(), read.value(), in.readVarint(), false);
+                    origin, version, timestamp, i == latest ? latestValue : in.readValue(), deadlineMillis, false);
         }
         return new Entry(new VersionVector(origins, versions), List.of(siblings));
     }

@@ -104,15 +104,18 @@ class EntryTableTest {
             random.nextBytes(bytes);
             Value value = random.nextInt(5) == 0 ? Value.DELETED : Value.of(bytes);
             long timestamp = random.nextLong(Long.MAX_VALUE) >> random.nextInt(64);
+            long deadline = Sibling.MAX_DEADLINE_MILLIS >> random.nextInt(64);
             entry = random.nextInt(4) == 0
                     ? entry.with(origin, version)
-                    : entry.afterWrite(VersionVector.EMPTY, new Sibling(origin, version, timestamp, value));
+                    : entry.afterWrite(
+                            VersionVector.EMPTY, new Sibling(origin, version, timestamp, value, deadline, false));
         }
         return entry;
     }
 
     private static void assertSame(Entry actual, Entry expected) {
-        assertThat(actual).isEqualTo(expected); // which ignores the values
+        assertThat(actual).isEqualTo(expected); // which ignores the values and the deadlines
+        assertThat(actual.hasValuesOf(expected)).isTrue();
         assertThat(actual.siblings().stream().map(Sibling::value).toList())
                 .isEqualTo(expected.siblings().stream().map(Sibling::value).toList());
     }

@@ -60,6 +60,30 @@ class PurgeTest {
             assertThat(node.store().entries()).isEmpty();
     }
 
+    /** It has missed the purge, which the others have collected, and its clock will not reach the deadline for an hour. */
+    @Test
+    void aMemberWithASlowClockThatWasCutOffDropsTheValuesWithoutAnAlarm() {
+        StateCluster cluster = new StateCluster(3, SETTINGS, 1);
+        cluster.checkInvariants = false;
+        cluster.skewMillis[2] = -3_600_000;
+        for (String namespace : List.of(Namespaces.lwwMap("x"), Namespaces.set("x")))
+            cluster.submit(
+                    0,
+                    new StateCommand.Write(
+                            StateKey.shared(namespace, "k"), new byte[1], null, namespace.startsWith("l"), 5_000));
+        cluster.runFor(2 * SECOND);
+        cluster.partition(0, 0, 1);
+        cluster.runFor(60 * SECOND);
+        assertThat(cluster.nodes[2].store().size()).isEqualTo(2);
+
+        cluster.heal();
+        cluster.runFor(120 * SECOND);
+
+        assertThat(cluster.nodes[2].store().size()).isZero();
+        assertThat(cluster.published)
+                .noneMatch(event -> event instanceof StateEvent.Diverged || event instanceof StateEvent.SetAside);
+    }
+
     private static List<Long> sharedUpdates(StateCluster cluster) {
         return Arrays.stream(cluster.nodes)
                 .map(each -> each.store().visibleVersion(each.sharedOrigin()))
