@@ -11,12 +11,13 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
  * What all members of a cluster have used.
  *
- * @param cpuNanos with the kernel and the collector, but without the JIT compilers
+ * @param cpuNanos with the kernel and the collector, but without the JIT compilers and without taking these samples
  * @param sleeps voluntary context switches
  * @param packets on the loopback interface, like {@code wireBytes}; NaN unless the run has its own network namespace
  */
@@ -30,6 +31,7 @@ public record Usage(
         double wireBytes) {
     private static final String SWITCHES = "\nvoluntary_ctxt_switches:\t";
     private static final Map<Path, Long> SLEEPS_BY_THREAD = new HashMap<>(); // also of threads that have ended
+    private static final AtomicLong SAMPLING_NANOS = new AtomicLong();
 
     /** Returns the options for JVMs whose usage is compared, followed by those for their heap. */
     public static List<String> jvmOptions(String... heap) {
@@ -47,6 +49,8 @@ public record Usage(
     record OfProcess() implements Request<long[]> {
         @Override
         public long[] run(Worker worker) throws IOException {
+            ThreadMXBean jvm = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+            long startNanos = jvm.getCurrentThreadCpuTime();
             long compilerNanos = 0;
             long collectorNanos = 0;
             try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
@@ -66,11 +70,13 @@ public record Usage(
                     }
                 }
             }
+            // A sample costs more for a library with many threads, which could then look busy while it is idle.
+            long samplingNanos = SAMPLING_NANOS.addAndGet(jvm.getCurrentThreadCpuTime() - startNanos);
             return new long[] {
-                processCpuNanos(),
+                processCpuNanos() - samplingNanos,
                 compilerNanos,
                 collectorNanos,
-                ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes(),
+                jvm.getTotalThreadAllocatedBytes(),
                 SLEEPS_BY_THREAD.values().stream().mapToLong(Long::longValue).sum()
             };
         }

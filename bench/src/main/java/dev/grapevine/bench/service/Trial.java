@@ -19,7 +19,7 @@ record Trial(Cluster cluster, Workload workload, int entries) {
     private static final long QUIET_NANOS = 2_000_000_000L;
     private static final long MAX_SETTLE_NANOS = 60_000_000_000L;
     private static final int SAMPLE_MILLIS = 250;
-    private static final double BUSY_CORES = 0.25; // of all members together, and well above what sampling costs
+    private static final double BUSY_CORES = 0.25; // of all members together
 
     void prepare() throws IOException {
         switch (workload.kind) {
