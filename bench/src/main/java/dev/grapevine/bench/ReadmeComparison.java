@@ -6,12 +6,13 @@ import dev.grapevine.bench.results.Numbers;
 import dev.grapevine.bench.results.Results;
 import dev.grapevine.bench.results.Scenario;
 import dev.grapevine.bench.results.Table;
+import dev.grapevine.bench.service.ServiceSuite;
 import java.util.List;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /** The table in the README that compares Grapevine with other systems. */
-record ReadmeComparison(Results membership, Results topics, Results state) {
+record ReadmeComparison(Results membership, Results topics, Results state, Results service) {
     private static final int MEMBERS = 3;
 
     String table() {
@@ -38,7 +39,12 @@ record ReadmeComparison(Results membership, Results topics, Results state) {
                         new Scenario(null, MEMBERS, 128, 1000),
                         Figure.P99_LATENCY_MICROS)
                 + row("replicated map, writes/s", state, Scenario.of(MEMBERS, 32), Figure.WRITES_PER_SECOND)
-                + "\nA dash means not measured. The first three figures are from one run with %d members, the others are medians with %d.\n"
+                + row(
+                        "a crashed holder's lock is free, s",
+                        service,
+                        ServiceSuite.CRASHED_HOLDER,
+                        Figure.LOCK_FREE_SECONDS)
+                + "\nA dash means not measured. The first three figures are from one run with %d members, the others are with %d.\n"
                         .formatted(many.members(), MEMBERS);
     }
 

@@ -5,6 +5,7 @@ import dev.grapevine.bench.app.AppTable;
 import dev.grapevine.bench.membership.MembershipSuite;
 import dev.grapevine.bench.results.ResultFile;
 import dev.grapevine.bench.results.Results;
+import dev.grapevine.bench.service.ServiceSuite;
 import dev.grapevine.bench.state.StateSuite;
 import dev.grapevine.bench.sweep.SweepResults;
 import dev.grapevine.bench.topics.TopicsSuite;
@@ -45,6 +46,7 @@ final class TablesCommand implements Callable<Integer> {
     static List<Section> sections(Path root) {
         Path directory = root.resolve(ResultFile.PUBLISHED);
         Results app = new ResultFile(directory, "app").read(Results.class);
+        Results service = new ResultFile(directory, "service").read(Results.class);
         Results topics = new ResultFile(directory, "topics").read(Results.class);
         Results state = new ResultFile(directory, "state").read(Results.class);
         Results membership = new ResultFile(directory, "membership").read(Results.class);
@@ -52,9 +54,10 @@ final class TablesCommand implements Callable<Integer> {
         Path readme = root.resolve("README.md");
         Path page = root.resolve("docs/reference/performance.md");
         return List.of(
-                new Section(readme, "comparison", new ReadmeComparison(membership, topics, state).table()),
+                new Section(readme, "comparison", new ReadmeComparison(membership, topics, state, service).table()),
                 new Section(readme, "workloads", new AppTable(app).bestAndWorst()),
                 new Section(page, "workloads", new AppSuite().tables(app)),
+                new Section(page, "service", new ServiceSuite().tables(service)),
                 new Section(page, "sweep", sweep.text()),
                 new Section(page, "topics", new TopicsSuite().tables(topics)),
                 new Section(page, "state", new StateSuite().tables(state)),

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 /** What one member does for a {@link Workload}. */
 final class AppMember {
     private static final int WINDOW = 4096; // messages of one publisher that have not been delivered
+    private static final String COUNTER = "bench";
     private static final int BURST = 64;
     private static final int KEYS = 1000; // of the workloads that wait for each write
 
@@ -39,6 +40,16 @@ final class AppMember {
         @Override
         public Long run(Worker worker) throws Exception {
             return load(worker, workload).runUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis));
+        }
+    }
+
+    /** Fails unless this member's counter comes to the number of all increments. */
+    record AwaitSum(long increments) implements Request.Action {
+        @Override
+        public void perform(Worker worker) {
+            await(() -> worker.peer().counterValue(COUNTER) >= increments);
+            long sum = worker.peer().counterValue(COUNTER);
+            if (sum != increments) throw new IllegalStateException(increments + " increments add up to " + sum);
         }
     }
 
@@ -74,7 +85,7 @@ final class AppMember {
                 yield repeating(workload, () -> put.accept("r" + random(KEYS), payload(size)));
             }
             case INCREMENT -> {
-                Supplier<CompletableFuture<?>> counter = peer.counter("bench");
+                Supplier<CompletableFuture<?>> counter = peer.counter(COUNTER);
                 yield repeating(workload, () -> counter.get().join());
             }
             case PUBLISH -> publishing(peer, worker.placement(), workload);

@@ -62,6 +62,18 @@ record Workload(String name, Operation operation, int number, int sizeBytes, int
         return new Scenario(name, MEMBERS, sizeBytes, 0);
     }
 
+    Scenario coldScenario() {
+        return new Scenario(name + ", cold", MEMBERS, sizeBytes, 0);
+    }
+
+    /**
+     * Returns whether Grapevine can merge a write with later ones before it is sent. The rate is then one of calls, and
+     * says little about replication.
+     */
+    boolean isCoalesced() {
+        return operation == Operation.PUT || operation == Operation.PUT_AWAITED || operation == Operation.INCREMENT;
+    }
+
     boolean runsOn(Library library) {
         return library.isGrapevine() || operation.peers.contains(library);
     }

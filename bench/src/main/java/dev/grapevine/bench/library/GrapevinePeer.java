@@ -214,6 +214,11 @@ public final class GrapevinePeer implements Peer {
     }
 
     @Override
+    public long counterValue(String name) {
+        return node.state().counter(name).value();
+    }
+
+    @Override
     public Consumer<String> lockAndUnlock() {
         Coordination group = coordination();
         return name -> group.lock(name).acquire(PATIENCE).join().close();

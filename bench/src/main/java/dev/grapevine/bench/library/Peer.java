@@ -144,6 +144,11 @@ public interface Peer {
         throw new UnsupportedOperationException();
     }
 
+    /** Returns the value of a counter in this member's replica. */
+    default long counterValue(String name) {
+        throw new UnsupportedOperationException();
+    }
+
     /** Returns an operation that acquires the lock of a name and releases it, and waits for both. */
     default Consumer<String> lockAndUnlock() {
         throw new UnsupportedOperationException();

@@ -6,6 +6,7 @@ import dev.grapevine.bench.harness.Usage;
 import dev.grapevine.bench.library.Library;
 import dev.grapevine.bench.results.Measurement;
 import dev.grapevine.bench.results.Results;
+import dev.grapevine.bench.results.Scenario;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,6 +29,12 @@ import picocli.CommandLine.Parameters;
             "  bench/run service rpc-p99 flush-1 --libraries grapevine,jgroups,redis"
         })
 public final class ServiceSuite extends Comparison {
+    /** The scenario of the row {@code crashed-holder}, which the README shows too. */
+    public static final Scenario CRASHED_HOLDER = Workload.CRASHED_HOLDER.scenario(Phase.COLD);
+
+    private static final List<Library> LIBRARIES = List.of(
+            Library.GRAPEVINE, Library.JGROUPS, Library.INFINISPAN, Library.HAZELCAST, Library.REDIS, Library.REDISSON);
+
     @Parameters(
             paramLabel = "ROW",
             completionCandidates = Row.Names.class,
@@ -63,15 +70,7 @@ public final class ServiceSuite extends Comparison {
     private int entries = 100_000;
 
     public ServiceSuite() {
-        super(
-                1,
-                List.of(
-                        Library.GRAPEVINE,
-                        Library.JGROUPS,
-                        Library.INFINISPAN,
-                        Library.HAZELCAST,
-                        Library.REDIS,
-                        Library.REDISSON));
+        super(1, LIBRARIES);
     }
 
     private List<Workload> workloads(Library library) {
@@ -102,6 +101,9 @@ public final class ServiceSuite extends Comparison {
         require(
                 libraries().stream().anyMatch(library -> !workloads(library).isEmpty()),
                 "these options leave nothing to measure");
+        boolean isWhole = Row.ALL.stream().map(Row::name).allMatch(names::contains)
+                && libraries().containsAll(LIBRARIES);
+        require(isWhole || !publishes(), "--publish needs all rows and libraries");
     }
 
     /** Each workload gets new JVMs. Only the reads share theirs, since they are never cold. */

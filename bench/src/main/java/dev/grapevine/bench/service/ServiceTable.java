@@ -38,14 +38,15 @@ record ServiceTable(Results results) {
                                     : formatRatio(ratios[0]) + " to " + formatRatio(ratios[ratios.length - 1]),
                             goal == Row.NO_GOAL ? "" : format(goal) + (missesGoal(line) ? ", missed" : "")));
         }
-        return table + "\nMissed goals: " + missedGoals() + ".\n\n" + costs() + results.footnote();
+        return table + "\nMissed goals: " + missedGoals() + ".\n" + costs() + results.footnote();
     }
 
     long missedGoals() {
         return lines().stream().filter(this::missesGoal).count();
     }
 
-    private Table costs() {
+    private String costs() {
+        boolean isEmpty = true;
         List<Library> libraries = results.libraries();
         Table table = new Table(
                 "per operation: CPU time of the JIT compilers, µs; sleeps",
@@ -57,9 +58,11 @@ record ServiceTable(Results results) {
                 double compilers = results.median(library, scenario, Figure.COMPILER_MICROS);
                 cells.add(Double.isNaN(sleeps) ? "" : format(compilers) + "; " + format(sleeps));
             }
-            if (!cells.stream().allMatch(String::isEmpty)) table.row(scenario.toString(), cells);
+            if (cells.stream().allMatch(String::isEmpty)) continue;
+            table.row(scenario.toString(), cells);
+            isEmpty = false;
         }
-        return table;
+        return isEmpty ? "" : "\n" + table;
     }
 
     private List<Line> lines() {

@@ -37,6 +37,18 @@ class AppTableTest {
                 .doesNotContain(three.getFirst().name());
     }
 
+    @Test
+    void coalescedWritesAreLabeledAndCountForNeitherTheMeanNorTheReadme() {
+        List<Workload> two = Workload.DEFAULT.stream()
+                .filter(each -> List.of("counter", "rooms-30").contains(each.name()))
+                .toList();
+        AppTable table =
+                new AppTable(results(run(1, Library.GRAPEVINE, two, 50, 2), run(1, Library.HAZELCAST, two, 1, 1)));
+
+        assertThat(table.all()).contains("`counter`, coalesced", "not coalesced | | | **2.00** |");
+        assertThat(table.bestAndWorst()).doesNotContain("counter");
+    }
+
     /** Each run has the rates of Grapevine and of two peers. */
     private static double ratio(double[][] rates) {
         Workload put = Workload.ALL.stream()

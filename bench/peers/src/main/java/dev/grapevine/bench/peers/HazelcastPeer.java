@@ -225,6 +225,11 @@ public final class HazelcastPeer implements Peer {
     }
 
     @Override
+    public long counterValue(String name) {
+        return instance.getPNCounter(name).get();
+    }
+
+    @Override
     public Consumer<String> lockAndUnlock() {
         IMap<String, byte[]> map = instance.getMap(NAME);
         return name -> {
