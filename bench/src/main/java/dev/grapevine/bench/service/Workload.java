@@ -45,7 +45,6 @@ enum Workload {
         HEAP(Phase.COLD),
         CRASH(Phase.COLD);
 
-        @SuppressWarnings("ImmutableEnumChecker") // List.of
         final List<Phase> phases;
 
         Kind(Phase... phases) {
@@ -58,7 +57,6 @@ enum Workload {
     final int threads;
     final int perSecond;
 
-    @SuppressWarnings("ImmutableEnumChecker") // List.of
     final List<Library> peers;
 
     /**
