@@ -147,7 +147,7 @@ class HyParViewTest {
 
     @ParameterizedTest(name = "{2} % crash at once: {3} of the survivors in one component after 2 cycles")
     @CsvSource({"500, 2000, 50, 0.999", "500, 2000, 80, 0.999", "1000, 10000, 90, 0.99", "2000, 4000, 95, 0.90"})
-    @Tag("slow")
+    @Tag("nightly")
     void survivorsOfAMassCrashFindEachOther(int quickSize, int nightlySize, int percent, double fraction) {
         int size = TestRuns.size(quickSize, nightlySize);
         HyParViewNet overlay = new HyParViewNet(size, 42);

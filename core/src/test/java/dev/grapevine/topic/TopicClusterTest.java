@@ -40,7 +40,7 @@ class TopicClusterTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void lossAndChurnCostOnlyTheLostPayloads() {
         TopicCluster cluster = cluster(200, 2);
         cluster.loss(0.05);

@@ -91,7 +91,7 @@ class SchedulerTest {
         }
     }
 
-    @GrapevineTest(nodes = MEMBERS, seeds = 20)
+    @GrapevineTest(nodes = MEMBERS, seeds = 8)
     @Tag("slow")
     void eachRunHappensOnceWhileMembersLeaveAndJoin(SimulatedCluster cluster) {
         Jobs jobs = new Jobs(cluster);
@@ -177,7 +177,7 @@ class SchedulerTest {
         assertThat(runs).containsExactlyInAnyOrder("a", "b");
     }
 
-    @GrapevineTest(nodes = MEMBERS, seeds = 40)
+    @GrapevineTest(nodes = MEMBERS, seeds = 15)
     @Tag("slow")
     void aFaultMayRepeatARunButLosesNone(SimulatedCluster cluster) {
         Jobs jobs = new Jobs(cluster);

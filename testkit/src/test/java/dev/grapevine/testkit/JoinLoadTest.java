@@ -22,7 +22,7 @@ class JoinLoadTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
-    @Tag("slow")
+    @Tag("nightly")
     void whileSeveralMembersFetchSmallValues(SimulatedCluster cluster) {
         writeDuringJoin(cluster, 1_000, 3);
     }

@@ -52,7 +52,7 @@ class RingLoadTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void withoutAQuorumTheLoadAtMostDoublesFromTwentyFiveMembersUp() {
         int large = Boolean.getBoolean(NIGHTLY) ? 400 : 120;
         assertThat(measure(large, 0).withRestarts.getAverage())
@@ -60,7 +60,7 @@ class RingLoadTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void withAQuorumTheBusiestMemberSendsAtMostThreeTimesAsMuchInALargerRing() {
         int small = Boolean.getBoolean(NIGHTLY) ? 100 : 30;
         int large = Boolean.getBoolean(NIGHTLY) ? 1000 : 120;

@@ -381,7 +381,7 @@ class TopicFlowTest {
 
     /** Each member has at most six neighbors, of which one is its parent. */
     @GrapevineTest(nodes = 200, seeds = 1)
-    @Tag("slow")
+    @Tag("nightly")
     void tenPublishersCostOnePayloadPerDeliveryAndNoMemberMoreThanItsFanout(SimulatedCluster cluster) {
         cluster.awaitJoined();
         List<Subscriber> subscribers =

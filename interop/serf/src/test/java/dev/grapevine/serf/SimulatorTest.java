@@ -124,7 +124,7 @@ class SimulatorTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void aHundredNodesJoinReceiveAnEventAndDetectACrash() {
         Simulation sim = cluster(100, 9);
         sim.network().link(Link.LAN.loss(0.01));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class SwimStudyTest {
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void realNodesProbeACrashedMemberWithinTwoPeriodsAndSendAPingAndAnAckEach() {
         List<SwimStudy.Comparison> comparisons = SwimStudy.run(10, 200, 5);
         assertThat(comparisons).hasSize(3).allMatch(comparison -> comparison.deviation() <= 4);

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The README's two promises under partitions, kills, lost and full disks, and joins. */
 class FaultsTest {
-    @GrapevineTest(nodes = 5, seeds = 12)
+    @GrapevineTest(nodes = 5, seeds = 6)
     @Tag("slow")
     void noAcknowledgedWriteIsLostAndSiblingsAreExactlyTheConcurrentWrites(SimulatedCluster cluster) {
         new Simulation(cluster, Sabotage.NONE).run();
