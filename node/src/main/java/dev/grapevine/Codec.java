@@ -27,15 +27,21 @@ public interface Codec<T> {
         public String decode(byte[] bytes) throws IOException {
             return Utf8.decode(bytes, 0, bytes.length);
         }
+
+        @Override
+        public boolean isImmutable() {
+            return true;
+        }
     };
 
     /** The bytes themselves. */
     Codec<byte[]> BYTES = of(bytes -> bytes, bytes -> bytes);
 
     /** Decimal digits in ASCII, so that the value can also be read and written as a string or as JSON. */
-    Codec<Long> LONG = of(
-            value -> value.toString().getBytes(StandardCharsets.US_ASCII),
-            bytes -> Long.valueOf(new String(bytes, StandardCharsets.US_ASCII)));
+    Codec<Long> LONG = Codec.<Long>of(
+                    value -> value.toString().getBytes(StandardCharsets.US_ASCII),
+                    bytes -> Long.valueOf(new String(bytes, StandardCharsets.US_ASCII)))
+            .immutable();
 
     /** Returns the bytes of a value. The node copies what it keeps of them. */
     byte[] encode(T value) throws IOException;
@@ -47,20 +53,54 @@ public interface Codec<T> {
      */
     T decode(byte[] bytes) throws IOException;
 
-    /** Returns a codec made of two functions. */
+    /**
+     * Returns whether nobody can change a decoded value, or anything that it refers to. Replicated collections then {@linkplain
+     * ReplicatedState keep values decoded}, and give the same object to all readers whose codecs are equal. It is false by default.
+     */
+    default boolean isImmutable() {
+        return false;
+    }
+
+    /**
+     * Returns this codec with the promise that its values are {@linkplain #isImmutable immutable}. Whoever breaks it, and changes a
+     * value, changes what other readers on this node get.
+     */
+    default Codec<T> immutable() {
+        record Immutable<V>(Codec<V> codec) implements Codec<V> {
+            @Override
+            public byte[] encode(V value) throws IOException {
+                return codec.encode(value);
+            }
+
+            @Override
+            public V decode(byte[] bytes) throws IOException {
+                return codec.decode(bytes);
+            }
+
+            @Override
+            public boolean isImmutable() {
+                return true;
+            }
+        }
+        return isImmutable() ? this : new Immutable<>(this);
+    }
+
+    /** Returns a codec made of two functions. It equals those that are made of the same two. */
     static <T> Codec<T> of(Function<? super T, byte[]> encoder, Function<byte[], ? extends T> decoder) {
         Objects.requireNonNull(encoder, "encoder must not be null");
         Objects.requireNonNull(decoder, "decoder must not be null");
-        return new Codec<>() {
+        record Functions<V>(Function<? super V, byte[]> encoder, Function<byte[], ? extends V> decoder)
+                implements Codec<V> {
             @Override
-            public byte[] encode(T value) {
+            public byte[] encode(V value) {
                 return encoder.apply(value);
             }
 
             @Override
-            public T decode(byte[] bytes) {
+            public V decode(byte[] bytes) {
                 return decoder.apply(bytes);
             }
-        };
+        }
+        return new Functions<T>(encoder, decoder);
     }
 }

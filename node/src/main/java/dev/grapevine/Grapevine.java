@@ -577,7 +577,8 @@ public interface Grapevine extends AutoCloseable {
 
         /**
          * The heap that the node's queues and buffers are sized for. Each listener's queue holds a sixteenth of it,
-         * between 4 and 64 MiB. Set it if several nodes share a JVM. The default is the JVM's maximum heap, and 1 GiB in
+         * between 4 and 64 MiB, and decoded values take up to an eighth.
+         * Set it if several nodes share a JVM. The default is the JVM's maximum heap, and 1 GiB in
          * the testkit. It must be positive.
          */
         Builder heapBytes(long bytes);

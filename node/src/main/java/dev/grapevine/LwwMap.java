@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * node.state().lwwMap("config", Codec.STRING).put("mode", "blue");
  * }</pre>
  *
+ * <p>In the {@linkplain ReplicatedState costs} below, n is the number of keys.
+ *
  * @param <V> the type of the values
  */
 public interface LwwMap<V> {
@@ -28,31 +30,31 @@ public interface LwwMap<V> {
     record Change<V>(String key, @Nullable V value, boolean expired) {}
 
     /**
-     * Returns the value of a key from the local replica.
+     * Returns the value of a key from the local replica. Cost: O(1).
      *
      * @throws DecodingException if the codec rejects it
      */
     Optional<V> get(String key);
 
     /**
-     * Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. It includes those whose
-     * values cannot be decoded.
+     * Returns the key set of {@link #asMap}, which is live and has no order. For a sorted copy, call {@code keys("")}.
+     * Cost: O(1).
      */
     default Set<String> keys() {
-        return keys("");
+        return asMap().keySet();
     }
 
-    /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
+    /**
+     * Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys with this prefix, in ascending order. It
+     * includes those whose values cannot be decoded. Cost: O(n + m log m) for m keys with the prefix.
+     */
     Set<String> keys(String prefix);
 
-    /**
-     * Returns a live, read-only view. It omits keys that cannot be decoded, and is {@linkplain ReplicatedState weakly
-     * consistent}. A lookup decodes one value; {@code size} and iteration decode all, in the order of their keys.
-     */
+    /** Returns a live, read-only {@linkplain ReplicatedState view}. Cost: O(1). */
     Map<String, V> asMap();
 
     /**
-     * Sets the value of a key.
+     * Sets the value of a key. Cost: O(1).
      *
      * @return completes when the write is accepted locally, which waits while other members cannot keep up; fails if a limit
      *     is exceeded, such as that of the memory for waiting writes
@@ -62,7 +64,7 @@ public interface LwwMap<V> {
 
     /**
      * Sets a value that {@linkplain ReplicatedState expires}. The key is then absent, as after a delete at the time of this
-     * write: older writes stay hidden, and newer ones are not affected.
+     * write: older writes stay hidden, and newer ones are not affected. Cost: O(1).
      *
      * @param timeToLive from when the write is accepted, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
@@ -71,7 +73,7 @@ public interface LwwMap<V> {
 
     /**
      * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
-     * a value, nothing is written.
+     * a value, nothing is written. Cost: O(m) for m values.
      *
      * @return the last write, whose replication implies that of the others; fails if any of them does
      */
@@ -79,18 +81,19 @@ public interface LwwMap<V> {
 
     /**
      * Deletes a key, even one that this node has not seen yet: the tombstone wins against older writes still in flight.
+     * Cost: O(1).
      */
     CompletableFuture<WriteResult> remove(String key);
 
     /**
      * Adds a listener for changes. If it falls behind, it skips intermediate values and gets the latest value of each key. A
-     * value that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
+     * value that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}. Cost: O(1).
      */
     Subscription onChange(Consumer<? super Change<V>> listener);
 
-    /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
+    /** Like {@link #onChange(Consumer)}, for the keys with this prefix. Cost: O(1). */
     Subscription onChange(String prefix, Consumer<? super Change<V>> listener);
 
-    /** Like {@link #onChange(Consumer)}, for one key. */
+    /** Like {@link #onChange(Consumer)}, for one key. Cost: O(1). */
     Subscription onKeyChange(String key, Consumer<? super Change<V>> listener);
 }

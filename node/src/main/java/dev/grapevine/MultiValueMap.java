@@ -19,6 +19,8 @@ import java.util.function.Consumer;
  * <p>The siblings of a key take at most 8 MiB, at 32 bytes plus the value each. A write that would exceed that fails as {@code
  * TOO_LARGE}. If concurrent writes of several members do, the largest are dropped, with a warning in the log.
  *
+ * <p>In the {@linkplain ReplicatedState costs} below, n is the number of keys, and s that of one key's siblings.
+ *
  * @param <V> the type of the values
  */
 public interface MultiValueMap<V> {
@@ -38,74 +40,74 @@ public interface MultiValueMap<V> {
     record Change<V>(String key, Read<V> current) {}
 
     /**
-     * Returns the siblings of a key from the local replica.
+     * Returns the siblings of a key from the local replica. Cost: O(s).
      *
      * @throws DecodingException if the codec rejects any of them, since a merge of the others would lose it
      */
     Read<V> get(String key);
 
     /**
-     * Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys, in ascending order. It includes those whose
-     * values cannot be decoded.
+     * Returns the key set of {@link #asMap}, which is live and has no order. For a sorted copy, call {@code keys("")}.
+     * Cost: O(1).
      */
     default Set<String> keys() {
-        return keys("");
+        return asMap().keySet();
     }
 
-    /** Like {@link #keys()}, but copies and sorts only the keys with this prefix. It still visits all keys. */
+    /**
+     * Returns a {@linkplain ReplicatedState weakly consistent} copy of the keys with this prefix, in ascending order. It
+     * includes those whose values cannot be decoded. Cost: O(n + m log m) for m keys with the prefix.
+     */
     Set<String> keys(String prefix);
 
-    /**
-     * Returns a live, read-only view of each key's siblings. It omits keys that cannot be decoded, and is {@linkplain
-     * ReplicatedState weakly consistent}. A lookup decodes one key; {@code size} and iteration decode all, in their order.
-     */
+    /** Returns a live, read-only {@linkplain ReplicatedState view} of each key's siblings. Cost: O(1). */
     Map<String, List<V>> asMap();
 
     /**
-     * Sets a key, superseding all siblings on the local replica.
+     * Sets a key, superseding all siblings on the local replica. Cost: O(s).
      *
      * @throws IllegalArgumentException if the codec cannot encode the value, or cannot decode the result
      */
     CompletableFuture<WriteResult> put(String key, V value);
 
-    /** Sets a key, superseding exactly the siblings in {@code context}. Concurrent values remain. */
+    /** Sets a key, superseding exactly the siblings in {@code context}. Concurrent values remain. Cost: O(s). */
     CompletableFuture<WriteResult> put(String key, V value, Read<V> context);
 
     /**
      * Sets a key to a value that {@linkplain ReplicatedState expires}, superseding all siblings on the local replica. Each
-     * sibling expires on its own.
+     * sibling expires on its own. Cost: O(s).
      *
      * @param timeToLive from when the write is accepted, rounded up to milliseconds
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years
      */
     CompletableFuture<WriteResult> put(String key, V value, Duration timeToLive);
 
-    /** Like {@link #put(String, Object, Duration)}, but supersedes exactly the siblings in {@code context}. */
+    /** Like {@link #put(String, Object, Duration)}, but supersedes exactly the siblings in {@code context}. Cost: O(s). */
     CompletableFuture<WriteResult> put(String key, V value, Read<V> context, Duration timeToLive);
 
     /**
      * Sets several keys. This is no transaction: members may see some of the writes before the others. If the codec rejects
-     * a value, nothing is written.
+     * a value, nothing is written. Cost: O(m) for m values.
      *
      * @return the last write, whose replication implies that of the others; fails if any of them does
      */
     CompletableFuture<WriteResult> putAll(Map<String, ? extends V> values);
 
-    /** Deletes all siblings on the local replica. A concurrent write survives. */
+    /** Deletes all siblings on the local replica. A concurrent write survives. Cost: O(s). */
     CompletableFuture<WriteResult> remove(String key);
 
-    /** Deletes exactly the siblings in {@code context}. */
+    /** Deletes exactly the siblings in {@code context}. Cost: O(s). */
     CompletableFuture<WriteResult> remove(String key, Read<V> context);
 
     /**
      * Adds a listener for changes. If it falls behind, it skips intermediate values and gets the latest value of each key. A
-     * key with a sibling that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}.
+     * key with a sibling that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}. Cost: O(1).
      */
     Subscription onChange(Consumer<? super Change<V>> listener);
 
-    /** Like {@link #onChange(Consumer)}, for the keys with this prefix. */
+    /** Like {@link #onChange(Consumer)}, for the keys with this prefix. Cost: O(1). */
     Subscription onChange(String prefix, Consumer<? super Change<V>> listener);
 
-    /** Like {@link #onChange(Consumer)}, for one key. */
+    /** Like {@link #onChange(Consumer)}, for one key. Cost: O(1). */
     Subscription onKeyChange(String key, Consumer<? super Change<V>> listener);
 }

@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Eventually consistent state that is fully replicated to every member: CRDTs that any node may write, and per-node
  * state that only its owner writes. Reads and writes are local and stay available during a partition; replicas converge
- * by anti-entropy. A collection exists as soon as it is named. Its {@link Codec} is a view of the stored bytes: every read
- * decodes them, also on the node that wrote them, and so returns a new copy.
+ * by anti-entropy. A collection exists as soon as it is named. Its {@link Codec} is a view of the stored bytes: a read
+ * gets what they decode to, also on the node that wrote them. That is a new copy, unless the codec's values are {@linkplain
+ * Codec#isImmutable immutable}.
  *
  * <pre>{@code
  * node.state().lwwMap("config", Codec.STRING).put("mode", "blue").join().replicatedToAll().join();
@@ -17,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
  * follow each other faster than the node takes them are coalesced, so listeners may see only the last. A write waits while
  * other members cannot keep up. A value has at most 4 MiB; beyond that the future fails as {@code TOO_LARGE}.
  *
- * <p><b>Reads</b> run on the caller's thread, take no lock and do not delay the node. They wait for it only right after a write:
+ * <p><b>Reads</b> run on the caller's thread, never wait for a lock and do not delay the node. They wait for it only right after a write:
  * one of this thread that is unfinished, or one to the same counter or key of a {@link MultiValueMap}.
  * <ul>
  * <li>A read sees every write of this node whose future has completed, and a read in a listener sees that listener's
@@ -27,6 +28,34 @@ import java.util.concurrent.CompletableFuture;
  *     java.util.concurrent.ConcurrentHashMap}: it has each key as it was at some moment during the call. There are no
  *     transactions over several keys.
  * </ul>
+ *
+ * <p><b>Views</b>, such as {@link LwwMap#asMap}, {@link LwwMap#keys()} and {@link ORSet#asSet}, are live and read-only.
+ * <ul>
+ * <li>Iteration neither sorts nor copies the collection. It has each key that is present throughout, and none twice. Its order
+ *     differs between members, and repeats in a simulation.
+ * <li>A size includes this node's writes at once. While such a write races with another change of the same key, the size can be
+ *     off by that key for a moment.
+ * <li>A value or an element that cannot be decoded counts in {@code size}, and its key is contained and listed. But {@code get}
+ *     returns null for it, and iteration over values, entries or elements skips it and {@linkplain Grapevine#onDecodingFailure
+ *     reports} it. So a copy is smaller than the view then: compare copies, not views.
+ * </ul>
+ *
+ * <p><b>Costs.</b> Each method of a collection states how its time grows, including what it causes on this node's event loop. It
+ * also encodes or decodes the values that it takes or returns, and each change is tested against each listener. The views cost:
+ * <ul>
+ * <li>O(1): {@code size}, {@code isEmpty}, {@code containsKey}, {@code contains} of a set, {@code get}, {@code getOrDefault},
+ *     {@code keySet}, {@code values} and {@code entrySet}. Only those that return or compare a value decode one.
+ * <li>O(1): {@code iterator}, {@code spliterator}, {@code stream} and {@code parallelStream}, which first note those of this
+ *     node's writes that it has not applied yet.
+ * <li>O(m): {@code containsAll} of a set, for m elements.
+ * <li>O(n): a whole pass, and so {@code forEach}, {@code toArray}, {@code containsValue} or any search of the values, {@code equals},
+ *     {@code hashCode} and {@code toString}. As in a {@link java.util.HashMap}, n is the largest size that the collection has had, here with
+ *     the deleted keys that it remembered.
+ * </ul>
+ *
+ * <p><b>Immutable values</b> stay decoded once they have been read, until their key changes. They take about an eighth of the
+ * {@linkplain Grapevine.Builder#heapBytes heap} at most, estimated at twice their stored size; beyond that, some are dropped at random.
+ * Views share them if their codecs are equal. Those of {@link Codec#STRING} and {@link Codec#LONG} are cheap to decode, and not kept.
  *
  * <p><b>Expiry.</b> A value that is written with a time to live carries a deadline, by the writer's wall clock. Each member
  * hides it when its own clock passes that, also while it is cut off, and tells its listeners. So members differ by at most

@@ -106,6 +106,18 @@ class AcceptedWritesIT {
     }
 
     @Test
+    void aSizeIsExactWhileItsBatchesAreApplied() {
+        LwwMap<String> map = map(start(Grapevine.builder("a")));
+        for (int i = 1; i <= 10_000; i++) {
+            map.put("k" + i, "v").join();
+            map.put("k" + (i / 2 + 1), "again").join();
+            if (i > 1) map.remove("passing" + (i - 1)).join();
+            map.put("passing" + i, "v").join();
+            assertThat(map.asMap().size()).isEqualTo(i + 1);
+        }
+    }
+
+    @Test
     void aMultiValueReadHasTheContextOfAnAcceptedWrite() {
         MultiValueMap<String> map = start(Grapevine.builder("a")).state().multiValueMap("m", Codec.STRING);
         for (int i = 0; i < 200; i++) {

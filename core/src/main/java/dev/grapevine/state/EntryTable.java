@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
@@ -37,11 +36,12 @@ final class EntryTable {
         }
     };
 
-    private final class Partition extends RowTable<byte[], Object> {
+    final class Partition extends RowTable<byte[], Object> {
         final String owner;
         final String namespace;
         volatile long dataBytes; // see StateUsage
         volatile long controlBytes;
+        volatile int keysWithValue; // see StoredCollection#size
 
         Partition(String owner, String namespace) {
             this.owner = owner;
@@ -53,6 +53,23 @@ final class EntryTable {
             return hash(PackedEntry.packName(key(row).name()));
         }
 
+        /** Returns the row with this name; null if there is none. Any thread may call it. */
+        @Nullable
+        StoredRow find(String name) {
+            byte[] packedName = PackedEntry.packName(name);
+            int number = find(hash(packedName), packedName);
+            Object row = number == NONE ? null : row(number);
+            // If the number has gone to another key meanwhile, this one was removed.
+            return row != null && hasKey(row, packedName) ? new StoredRow(owner, number, row) : null;
+        }
+
+        /** Counts a change after it is made, so that a reader who waits for a size then finds its keys. */
+        void count(StateKey key, Object oldRow, boolean hasValue) {
+            if (hasValue == StoredRow.hasValue(oldRow) || Namespaces.isHidden(key)) return;
+            int count = keysWithValue + (hasValue ? 1 : -1); // there is only one writer
+            keysWithValue = count;
+        }
+
         StateKey key(Object row) {
             return row instanceof KeyedEntry keyed
                     ? keyed.key()
@@ -61,12 +78,6 @@ final class EntryTable {
 
         Entry entry(Object row) {
             return row instanceof KeyedEntry keyed ? keyed.entry() : PackedEntry.entry((byte[]) row, owner);
-        }
-
-        static byte @Nullable [] latestValue(Object row) {
-            return row instanceof KeyedEntry keyed
-                    ? keyed.entry().latestValue()
-                    : PackedEntry.latestValue((byte[]) row);
         }
 
         @Override
@@ -100,41 +111,16 @@ final class EntryTable {
         return row == null ? Entry.ABSENT : partition.entry(row);
     }
 
-    /** Returns a function from a name to its {@link Entry#latestValue} in one partition. It unpacks nothing else. */
-    Function<String, byte @Nullable []> latestValues(String owner, String namespace) {
-        return new Function<>() {
-            // A partition that was removed stays empty. So a row that is found in this one is current.
-            private volatile @Nullable Partition known;
-
-            @Override
-            public byte @Nullable [] apply(String name) {
-                Partition partition = known;
-                Object row = partition == null || name.length() > StateKey.MAX_NAME_BYTES ? null : row(partition, name);
-                if (row != null) return Partition.latestValue(row);
-                StateKey key = new StateKey(owner, namespace, name);
-                Partition current = partitions.get(key, partitionHash);
-                if (current == null || current.equals(partition)) return null;
-                known = current;
-                return apply(name);
-            }
-        };
+    /** Returns the partition that has the owner and namespace of this key; null if there is none. */
+    @Nullable
+    Partition partitionOf(StateKey key) {
+        return partitions.get(key, partitionHash);
     }
 
     /** Visits the entries that have the owner and namespace of this key. */
     void forEachInPartitionOf(StateKey key, BiConsumer<StateKey, Entry> action) {
         Partition partition = partitions.get(key, partitionHash);
         if (partition != null) partition.forEachEntry(action);
-    }
-
-    /** Visits the latest values in the partition of a key whose names begin with its name. */
-    void forEachValue(StateKey prefix, BiConsumer<String, byte[]> action) {
-        Partition partition = partitions.get(prefix, partitionHash);
-        if (partition == null) return;
-        partition.forEach(row -> {
-            String name = partition.key(row).name();
-            byte[] value = name.startsWith(prefix.name()) ? Partition.latestValue(row) : null;
-            if (value != null) action.accept(name, value);
-        });
     }
 
     /** Visits the entries whose namespace matches. */
@@ -197,13 +183,18 @@ final class EntryTable {
         Object row = PackedEntry.canPack(key, entry)
                 ? interner.intern(PackedEntry.pack(key.name(), entry))
                 : new KeyedEntry(key, entry);
-        partition(rowId).set((int) rowId, row);
+        Partition rows = partition(rowId);
+        Object oldRow = row(rowId);
+        rows.set((int) rowId, row);
+        rows.count(key, oldRow, entry.hasValue());
     }
 
     /** Removes the key that has this row id, which another key may then get. */
     void remove(long rowId, StateKey key) {
         Partition rows = partition(rowId);
+        Object oldRow = row(rowId);
         rows.remove(hash(PackedEntry.packName(key.name())), (int) rowId);
+        rows.count(key, oldRow, false);
         if (rows.isEmpty()) partitions.remove(partitionHash(key), (int) (rowId >>> 32));
     }
 

@@ -44,6 +44,16 @@ public final class Namespaces {
         return name.equals(SIZE_LIMIT) || name.equals(LAGGING);
     }
 
+    /** Returns whether the application does not see a key of node state: it is an announcement, or the service registry's. */
+    public static boolean isHidden(String name) {
+        return name.startsWith(SERVICE_PREFIX) || name.equals(NODE_CHECKS) || isAnnouncement(name);
+    }
+
+    /** Returns whether a key is node state that {@linkplain #isHidden(String) is hidden}. */
+    public static boolean isHidden(StateKey key) {
+        return !key.isShared() && isHidden(key.name());
+    }
+
     static boolean isAnnouncement(StateKey key) {
         return !key.isShared() && isAnnouncement(key.name());
     }

@@ -109,6 +109,11 @@ final class PackedEntry {
         return new String(name);
     }
 
+    /** Returns whether there is a {@link #latestValue}. */
+    static boolean hasValue(byte[] packed) {
+        return packed[nameEnd(packed)] != 0;
+    }
+
     /** Returns a copy of the latest value; null if the entry {@linkplain Entry#hasValue has none}. */
     static byte @Nullable [] latestValue(byte[] packed) {
         return new PackedEntry(packed).readBytes();

@@ -3,7 +3,6 @@ package dev.grapevine.state;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  * a search cannot miss a key that is present throughout. A number may be reused during a search, which is harmless
  * because the row's own key is compared.
  *
+ * <p><b>Iteration.</b> Within one array, a number is given out at most once, and in ascending order. Those of removed
+ * rows are reused only in the next copy of the array. So a {@link Cursor} can tell which rows were added after it began,
+ * and skips them: a key that is removed and added again is not visited twice.
+ *
  * @param <K> type of the keys
  * @param <R> type of the rows, which must be immutable or safe for concurrent readers
  */
@@ -33,19 +36,75 @@ abstract class RowTable<K, R> {
     private static final VarHandle SLOTS = MethodHandles.arrayElementVarHandle(long[].class);
     private static final long FREE = 0;
     private static final long REMOVED = 1L << 32; // like FREE, it has the number NONE
-    private static final int[] NO_NUMBERS = {};
+    private static final long[] NO_BITS = {};
 
     private static final long[] NO_INDEX = {};
     private static final int MAX_ROWS_WITHOUT_INDEX = 7;
 
-    private volatile @Nullable Object[] rows = new Object[1];
+    /** An array of rows, and which of its numbers have been given out. */
+    private static final class Rows {
+        final @Nullable Object[] all;
+        final long[] copied; // a bit for each row that came from the previous array, and follows a free number
+        volatile int next; // the numbers below it are given out
+
+        Rows(@Nullable Object[] all, long[] copied, int next) {
+            this.all = all;
+            this.copied = copied;
+            this.next = next;
+        }
+
+        Rows copy(int length) {
+            int next = 0;
+            while (next < all.length && all[next] != null) next++;
+            long[] bits = next == all.length ? NO_BITS : new long[Math.ceilDiv(all.length, Long.SIZE)];
+            for (int number = next; number < all.length; number++)
+                if (all[number] != null) bits[number / Long.SIZE] |= 1L << number;
+            return new Rows(Arrays.copyOf(all, length), bits, next);
+        }
+
+        boolean isCopied(int number) {
+            return number / Long.SIZE < copied.length && (copied[number / Long.SIZE] & 1L << number) != 0;
+        }
+
+        /** Gives out the next number; {@link #NONE} if there is none left. */
+        int take() {
+            int number = next;
+            while (isCopied(number)) number++;
+            if (number == all.length) return NONE;
+            next = number + 1;
+            return number;
+        }
+    }
+
+    /** Visits the rows that were present when it was created, by number. It may miss those that are removed meanwhile. */
+    final class Cursor {
+        private final Rows visited = rows;
+        private final int firstNew = visited.next;
+        private int number = -1;
+
+        /** Returns the next row; null after the last. */
+        @Nullable
+        R next() {
+            while (number + 1 < visited.all.length) {
+                number++;
+                R row = number < firstNew || visited.isCopied(number) ? row(visited.all, number) : null;
+                if (row != null) return row;
+            }
+            return null;
+        }
+
+        /** Returns the number of the row that {@link #next} has returned. */
+        int number() {
+            return number;
+        }
+    }
+
+    private volatile Rows rows = new Rows(new Object[1], NO_BITS, 0);
     private volatile long[] slots = NO_INDEX; // the hash in the upper half, the number plus one in the lower
 
     // Only the writer uses these.
     private int size;
     private int usedSlots; // including removed ones
-    private int[] freeNumbers = NO_NUMBERS;
-    private int freeCount;
 
     /** Returns whether a row has this key. Any thread may call it. */
     abstract boolean hasKey(R row, K key);
@@ -74,8 +133,33 @@ abstract class RowTable<K, R> {
         return slots.length == 0 ? scan(key) : get(hash.applyAsInt(key), key);
     }
 
+    /** Returns the number of the row with this key, or {@link #NONE}. Only for the writer is it sure to stay that row's. */
+    int find(int hash, K key) {
+        long[] index = slots;
+        if (index.length == 0) return scanNumbers(key);
+        for (int at = home(hash, index); ; at = next(at, index)) {
+            long slot = (long) SLOTS.getVolatile(index, at);
+            if (slot == FREE) return NONE;
+            if (match(slot, hash, key) != null) return numberOf(slot);
+        }
+    }
+
+    /** Like {@link #find(int, Object)}, but a table without an index spares the hash. */
+    int find(K key, ToIntFunction<K> hash) {
+        return slots.length == 0 ? scanNumbers(key) : find(hash.applyAsInt(key), key);
+    }
+
+    private int scanNumbers(K key) {
+        @Nullable Object[] all = rows.all;
+        for (int number = 0; number < all.length; number++) {
+            R row = row(all, number);
+            if (row != null && hasKey(row, key)) return number;
+        }
+        return NONE;
+    }
+
     private @Nullable R scan(K key) {
-        @Nullable Object[] all = rows;
+        @Nullable Object[] all = rows.all;
         for (int number = 0; number < all.length; number++) {
             R row = row(all, number);
             if (row != null && hasKey(row, key)) return row;
@@ -88,15 +172,22 @@ abstract class RowTable<K, R> {
         return row != null && hasKey(row, key) ? row : null;
     }
 
+    /** Returns whether this very row has this number. */
+    @SuppressWarnings("ReferenceEquality")
+    boolean holds(int number, R row) {
+        @Nullable Object[] all = rows.all;
+        return number < all.length && row(all, number) == row;
+    }
+
     /** Returns the row with a number that {@link #add} returned; null if it was removed. */
     @Nullable
     R row(int number) {
-        return row(rows, number);
+        return row(rows.all, number);
     }
 
     /** Visits the rows by number. A row that is present throughout is visited exactly once. */
     void forEach(Consumer<R> action) {
-        @Nullable Object[] all = rows;
+        @Nullable Object[] all = rows.all;
         for (int number = 0; number < all.length; number++) {
             R row = row(all, number);
             if (row != null) action.accept(row);
@@ -114,31 +205,14 @@ abstract class RowTable<K, R> {
         return size == 0;
     }
 
-    /** Returns the number of the row with this key, or {@link #NONE}. */
-    int find(int hash, K key) {
-        long[] index = slots;
-        if (index.length == 0) {
-            for (int number = 0; number < rows.length; number++) {
-                R row = row(number);
-                if (row != null && hasKey(row, key)) return number;
-            }
-            return NONE;
-        }
-        for (int at = home(hash, index); index[at] != FREE; at = next(at, index))
-            if (match(index[at], hash, key) != null) return numberOf(index[at]);
-        return NONE;
-    }
-
-    /** Like {@link #find(int, Object)}, but a table without an index spares the hash. */
-    int find(K key, ToIntFunction<K> hash) {
-        return find(slots.length == 0 ? 0 : hash.applyAsInt(key), key);
-    }
-
     /** Adds a row whose key is not in the table, and returns its number. */
     int add(int hash, R row) {
         if (slots.length == 0 ? size == MAX_ROWS_WITHOUT_INDEX : usedSlots >= slots.length * 3L / 4) rebuildIndex();
-        int number = freeCount > 0 ? freeNumbers[--freeCount] : size;
-        if (number == rows.length) rows = Arrays.copyOf(rows, number + number / 2 + 1);
+        int number = rows.take();
+        if (number == NONE) {
+            rows = rows.copy(Math.max(rows.all.length, size + size / 2 + 1));
+            number = rows.take();
+        }
         set(number, row);
         if (slots.length > 0) SLOTS.setVolatile(slots, freeSlot(hash, slots), slot(hash, number));
         usedSlots++;
@@ -148,7 +222,7 @@ abstract class RowTable<K, R> {
 
     /** Replaces a row by one with the same key. */
     void set(int number, R row) {
-        ROWS.setVolatile(rows, number, row);
+        ROWS.setVolatile(rows.all, number, row);
     }
 
     /** Removes a row, which must have been added with this hash. */
@@ -159,9 +233,7 @@ abstract class RowTable<K, R> {
             while (index[at] != slot(hash, number)) at = next(at, index);
             SLOTS.setVolatile(index, at, REMOVED);
         }
-        ROWS.setVolatile(rows, number, null);
-        if (freeCount == freeNumbers.length) freeNumbers = Arrays.copyOf(freeNumbers, 2 * freeCount + 1);
-        freeNumbers[freeCount++] = number;
+        ROWS.setVolatile(rows.all, number, null);
         size--;
     }
 
@@ -169,8 +241,10 @@ abstract class RowTable<K, R> {
     private void rebuildIndex() {
         long[] rebuilt = new long[2 * (size + 1)];
         for (long slot : slots) if (numberOf(slot) != NONE) rebuilt[freeSlot(hashOf(slot), rebuilt)] = slot;
-        for (int number = 0; slots.length == 0 && number < size; number++) { // the first index: no number is free
-            int hash = hashOfKeyIn(Objects.requireNonNull(row(number)));
+        for (int number = 0; slots.length == 0 && number < rows.all.length; number++) { // the first index
+            R row = row(number);
+            if (row == null) continue;
+            int hash = hashOfKeyIn(row);
             rebuilt[freeSlot(hash, rebuilt)] = slot(hash, number);
         }
         slots = rebuilt;

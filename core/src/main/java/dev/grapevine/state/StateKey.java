@@ -56,6 +56,10 @@ public record StateKey(String owner, String namespace, String name) implements C
         return name;
     }
 
+    static void checkLength(String name) {
+        check("key", name, MAX_NAME_BYTES);
+    }
+
     /** Returns a key in a collection, which any node may write. */
     public static StateKey shared(String namespace, String name) {
         return new StateKey("", namespace, name);

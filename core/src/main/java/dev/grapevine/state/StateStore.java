@@ -17,7 +17,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * was unreachable, would break that: the store ignores its old value, but the tombstone that explains why was
  * collected. So the store repeats the delete ({@link #repeatDeletes}).
  *
- * <p>Any thread may call {@link #get}, {@link #latestValues}, {@link #size}, the reads in {@link Namespaces} and {@link CounterState#value}
+ * <p>Any thread may call {@link #get}, {@link #collectionOf}, {@link #size}, the reads in {@link Namespaces} and {@link CounterState#value}
  * while the machine runs. They see each key's changes in order, and every change that happened-before the call, which
  * includes those of all effects that were performed. Everything else belongs to the machine's thread.
  */
@@ -92,17 +91,9 @@ public final class StateStore {
         return entry.isAbsent() ? null : entry;
     }
 
-    /**
-     * Returns a function from the name of a {@link StateKey} to a copy of its {@linkplain Entry#latest latest} visible
-     * value, or null if there is none. It is faster than {@link #get}, most of all if it is reused.
-     */
-    public Function<String, byte @Nullable []> latestValues(String owner, String namespace) {
-        return visible.table.latestValues(owner, namespace);
-    }
-
-    /** Visits the {@link #latestValues} of a node's state whose names have this prefix. Any thread may call it. */
-    public void forEachValueOf(String owner, String prefix, BiConsumer<String, byte[]> action) {
-        visible.table.forEachValue(StateKey.nodeState(owner, prefix), action);
+    /** Returns the collection, or the node's state, that this key belongs to. It need not exist yet. */
+    public StoredCollection collectionOf(StateKey key) {
+        return new StoredCollection(visible.table, key);
     }
 
     /** Returns a sorted copy of all visible entries, including tombstones. It is slow and large: for inspection. */

@@ -17,9 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Threads read a store while another writes it. */
@@ -29,7 +27,7 @@ class ConcurrentReadsIT {
     private static final int STABLE_KEYS = 8;
 
     private final StateStore store = Stores.empty();
-    private final Map<String, Function<String, byte @Nullable []>> readers = new ConcurrentHashMap<>();
+    private final Map<String, StoredCollection> readers = new ConcurrentHashMap<>();
     private final AtomicLong finishedStep = new AtomicLong();
 
     /** Meanwhile arrays grow, indexes are rebuilt, and the numbers of rows and partitions are reused. */
@@ -58,11 +56,12 @@ class ConcurrentReadsIT {
                         read(StateKey.shared("mpassing" + i % 4, "k"));
                     }
                     Set<String> listed = new HashSet<>();
-                    Namespaces.forEachEntry(store, namespace, (key, entry) -> {
-                        if (key.name().startsWith("stable"))
-                            assertThat(listed.add(key.name())).isTrue();
-                    });
-                    assertThat(listed).hasSize(STABLE_KEYS);
+                    var rows = store.collectionOf(stable).rows();
+                    for (StoredRow row = rows.get(); row != null; row = rows.get())
+                        assertThat(listed.add(row.name())).isTrue();
+                    assertThat(listed)
+                            .filteredOn(name -> name.startsWith("stable"))
+                            .hasSize(STABLE_KEYS);
                 });
     }
 
@@ -127,8 +126,9 @@ class ConcurrentReadsIT {
 
     /** Returns the step that wrote a key; 0 if it has no value. */
     private long read(StateKey key) {
-        byte[] value = readers.computeIfAbsent(key.namespace(), namespace -> store.latestValues("", namespace))
-                .apply(key.name());
+        StoredRow row = readers.computeIfAbsent(key.namespace(), namespace -> store.collectionOf(key))
+                .find(key.name());
+        byte[] value = row == null ? null : row.latestValue();
         if (value == null) return 0;
         String[] parts = new String(value, UTF_8).split(" ", -1);
         assertThat(parts[0]).isEqualTo(key.toString());

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class EntryTableTest {
@@ -26,14 +26,15 @@ class EntryTableTest {
         SplittableRandom random = new SplittableRandom(1);
         EntryTable table = new EntryTable(hashSecret);
         Map<StateKey, Entry> model = new TreeMap<>();
-        Map<String, Function<String, byte @Nullable []>> readers = new TreeMap<>(); // they outlive their partitions
+        Map<String, StoredCollection> readers = new TreeMap<>(); // they outlive their partitions
         Map<StateKey, Long> rowIds = new TreeMap<>();
         for (int step = 0; step < 6000; step++) {
             StateKey key = key(random);
             assertSame(table.get(key), model.getOrDefault(key, Entry.ABSENT));
             var reader = readers.computeIfAbsent(
-                    key.owner() + "/" + key.namespace(), absent -> table.latestValues(key.owner(), key.namespace()));
-            assertThat(reader.apply(key.name()))
+                    key.owner() + "/" + key.namespace(), absent -> new StoredCollection(table, key));
+            StoredRow row = reader.find(key.name());
+            assertThat(row == null ? null : row.latestValue())
                     .isEqualTo(model.getOrDefault(key, Entry.ABSENT).latestValue());
             long rowId = table.reserve(key);
             assertThat(rowId).isEqualTo(rowIds.computeIfAbsent(key, absent -> rowId));
@@ -47,10 +48,40 @@ class EntryTableTest {
                 assertThat(table.key(rowId)).isEqualTo(key);
             }
         }
+        readers.forEach((prefix, reader) -> assertThat(reader.size())
+                .isEqualTo(model.entrySet().stream()
+                        .filter(item -> prefix.equals(
+                                item.getKey().owner() + "/" + item.getKey().namespace()))
+                        .filter(item -> item.getValue().hasValue())
+                        .count()));
         List<StateKey> keys = new ArrayList<>();
         table.forEach(namespace -> true, (key, entry) -> keys.add(key));
         assertThat(keys.stream().sorted().toList()).isEqualTo(List.copyOf(model.keySet()));
         return keys;
+    }
+
+    @Test
+    void aPassHasEveryKeyThatStaysAndNoneTwiceWhileOthersComeAndGo() {
+        SplittableRandom random = new SplittableRandom(1);
+        EntryTable table = new EntryTable(1);
+        StoredCollection collection = new StoredCollection(table, StateKey.shared("lx", ""));
+        Set<String> present = new HashSet<>();
+        for (int pass = 0; pass < 300; pass++) {
+            Set<String> stayed = new HashSet<>(present);
+            List<String> visited = new ArrayList<>();
+            var rows = collection.rows();
+            for (boolean isOver = false; !isOver; ) {
+                StoredRow row = rows.get();
+                isOver = row == null;
+                if (row != null) visited.add(row.name());
+                StateKey key = StateKey.shared("lx", "k" + random.nextInt(2 + pass / 2));
+                stayed.remove(key.name());
+                if (present.remove(key.name())) table.remove(table.reserve(key), key);
+                else if (present.add(key.name())) table.set(table.reserve(key), key, entry(key, random));
+            }
+            assertThat(visited).doesNotHaveDuplicates();
+            assertThat(visited.containsAll(stayed)).isTrue();
+        }
     }
 
     @Test

@@ -56,6 +56,7 @@ import dev.grapevine.node.rpc.LocalRpc;
 import dev.grapevine.node.rumor.Rumors;
 import dev.grapevine.node.seeds.SeedDiscovery;
 import dev.grapevine.node.services.LocalServiceRegistry;
+import dev.grapevine.node.state.DecodedValues;
 import dev.grapevine.node.state.LocalReplicatedState;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.state.WriteBuffer;
@@ -170,7 +171,14 @@ final class LocalNode implements Grapevine {
                 meters,
                 log);
         replica = new Replica(
-                name, driver, machine.state(), listeners, new WriteBuffer(driver, machine.state(), meters, operations));
+                name,
+                driver,
+                machine.state(),
+                listeners,
+                new WriteBuffer(driver, machine.state(), meters, operations),
+                new DecodedValues(
+                        machine.state().store(),
+                        config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes())));
         rings = new RingRegistry(
                 name,
                 driver,

@@ -54,7 +54,8 @@ public final class UpgradeMain {
     }
 
     private static void beforeJoin(Grapevine node) {
-        System.out.println("recovered " + String.join(" ", map(node).keys()));
+        System.out.println(
+                "recovered " + String.join(" ", new TreeSet<>(map(node).keys())));
         topic(node).onLost(loss -> System.out.println("lost " + loss));
         topic(node).onMessage(message -> System.out.println("received " + message.value()));
     }

@@ -117,7 +117,7 @@ class ExpiryTest {
         map(1).put("permanent", "1");
         map(1).remove("deleted");
         cluster.runFor(ofSeconds(20));
-        assertThat(map(0).keys()).containsExactly("permanent", "renewed");
+        assertThat(map(0).keys()).containsExactlyInAnyOrder("permanent", "renewed");
         cluster.runFor(ofSeconds(11));
         assertThat(map(0).keys()).containsExactly("permanent");
         assertThat(expired).containsExactly(false, false);

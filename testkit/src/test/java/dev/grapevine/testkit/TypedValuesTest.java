@@ -105,9 +105,9 @@ class TypedValuesTest {
         assertThatThrownBy(() -> map.get("bad"))
                 .isInstanceOf(DecodingException.class)
                 .hasMessageContainingAll("\"bad\"", writer.name());
-        assertThat(map.asMap()).isEqualTo(Map.of("good", 7L));
+        assertThat(Map.copyOf(map.asMap())).isEqualTo(Map.of("good", 7L));
         assertThat(map.asMap().get("x".repeat(1_000))).isNull();
-        assertThat(map.keys()).containsExactly("bad", "good");
+        assertThat(map.keys()).containsExactlyInAnyOrder("bad", "good");
     }
 
     @Test
@@ -132,7 +132,7 @@ class TypedValuesTest {
         writer.state().nodeState(Codec.STRING).put("load/bad", "high");
         writer.state().nodeState("load/", Codec.LONG).putAll(Map.of("cpu", 7L));
         assertReported(writer.name(), "load/bad", new NodeState.Change<>(writer.name(), "cpu", 7L, false));
-        assertThat(load.asMap(writer.name())).isEqualTo(Map.of("cpu", 7L));
+        assertThat(Map.copyOf(load.asMap(writer.name()))).isEqualTo(Map.of("cpu", 7L));
     }
 
     @Test
@@ -142,7 +142,7 @@ class TypedValuesTest {
         writer.state().set("s", Codec.STRING).add("bad");
         writer.state().set("s", Codec.STRING).add("7");
         assertReported("s", "bad", new ORSet.Change<>(7L, true));
-        assertThat(numbers.elements()).containsExactly(7L);
+        assertThat(List.copyOf(numbers.elements())).containsExactly(7L);
 
         ORSet<byte[]> binary = writer.state().set("b", Codec.BYTES);
         byte[] longest = new byte[190];
@@ -272,7 +272,7 @@ class TypedValuesTest {
         siblings.putAll(values);
         cluster.runFor(Duration.ofSeconds(1));
         assertThat(received).containsExactlyInAnyOrder("cpu/0", 2L);
-        assertThat(load.keys(writer.name())).containsExactly("cpu/0", "disk");
+        assertThat(load.keys(writer.name())).containsExactlyInAnyOrder("cpu/0", "disk");
         assertThat(load.keys(writer.name(), "cpu/")).containsExactly("cpu/0");
         assertThat(siblings.keys("cpu/")).containsExactly("cpu/0");
     }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Type;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes records, Kotlin data classes and other values as JSON, with the application's Jackson 2 or Jackson 3.
@@ -23,6 +24,8 @@ import java.util.Objects;
  * without an order. Of Jackson's modules it uses those for Kotlin, {@code java.time}, {@code Optional} and parameter
  * names, if they are there.
  *
+ * <p>It finds out by itself whether values are {@linkplain #isImmutable immutable}, so that collections can keep them decoded.
+ *
  * <p>No class name from the network is ever loaded. With any mapper, a value that names its class ({@code
  * JsonTypeInfo.Id.CLASS}, default typing, a property of the type {@code Class}) fails to decode. Use {@code Id.NAME} with
  * {@code JsonSubTypes}, or a sealed interface.
@@ -33,8 +36,13 @@ public final class JacksonCodec<T> implements Codec<T> {
     // No signature here names a type of Jackson: compilers and reflection would need both versions to resolve it.
     private final Codec<T> codec;
 
-    private JacksonCodec(Codec<T> codec) {
+    private final Type type;
+    private final boolean hasDefaultMapper;
+
+    private JacksonCodec(Codec<T> codec, Type type, boolean hasDefaultMapper) {
         this.codec = codec;
+        this.type = type;
+        this.hasDefaultMapper = hasDefaultMapper;
     }
 
     /**
@@ -52,7 +60,8 @@ public final class JacksonCodec<T> implements Codec<T> {
      * compiler cannot check that it is {@code T}.
      */
     public static <T> JacksonCodec<T> of(Type type) {
-        return new JacksonCodec<>(Mappers.defaultCodec(Objects.requireNonNull(type, "type must not be null")));
+        return new JacksonCodec<>(
+                Mappers.defaultCodec(Objects.requireNonNull(type, "type must not be null")), type, true);
     }
 
     /**
@@ -70,7 +79,7 @@ public final class JacksonCodec<T> implements Codec<T> {
     public static <T> JacksonCodec<T> of(Type type, Object mapper) {
         Objects.requireNonNull(type, "type must not be null");
         Objects.requireNonNull(mapper, "mapper must not be null");
-        return new JacksonCodec<>(Mappers.copyOf(mapper).codec(type));
+        return new JacksonCodec<>(Mappers.copyOf(mapper).codec(type), type, false);
     }
 
     /** Throws an unchecked exception if Jackson cannot write the value. */
@@ -91,5 +100,31 @@ public final class JacksonCodec<T> implements Codec<T> {
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }
+    }
+
+    /**
+     * Returns true for primitives and their wrappers, strings, enums, {@code BigDecimal}, {@code BigInteger}, {@code UUID}, {@code
+     * URI} and the values of {@code java.time}, and for records, sealed interfaces and {@code Optional} that consist only of such
+     * types. Arrays and collections count as mutable, since Jackson creates them so. Declare any other type with {@link
+     * #immutable()}, such as a record whose constructor calls {@code List.copyOf}.
+     */
+    @Override
+    public boolean isImmutable() {
+        return ImmutableTypes.contains(type);
+    }
+
+    /** Codecs for one type with the default mapper are equal. One with a copy of another mapper equals only itself. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other
+                || other instanceof JacksonCodec<?> that
+                        && hasDefaultMapper
+                        && that.hasDefaultMapper
+                        && type.equals(that.type);
+    }
+
+    @Override
+    public int hashCode() {
+        return hasDefaultMapper ? type.hashCode() : codec.hashCode();
     }
 }

@@ -32,6 +32,11 @@ public record CheckedCodec<T>(Codec<T> codec, String kind, String name, Decoding
         return codec == Codec.STRING;
     }
 
+    /** Returns whether values are worth keeping. A string or a number is decoded about as fast as it would be found. */
+    public boolean keepsValues() {
+        return !isString() && codec != Codec.LONG && codec.isImmutable();
+    }
+
     /**
      * Returns bytes that may belong to the application, so whoever keeps them must copy them.
      *

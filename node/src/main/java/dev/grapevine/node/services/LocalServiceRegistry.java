@@ -250,7 +250,7 @@ public final class LocalServiceRegistry implements ServiceRegistry {
     public List<Service> of(String member) {
         List<Service> services = new ArrayList<>();
         Member owner = memberList.find(member).orElse(null);
-        registrations.copyOf(member).forEach((id, text) -> {
+        new TreeMap<>(registrations.asMap(member)).forEach((id, text) -> {
             Service service = ServiceCodec.parse(id, text);
             if (service != null && index.contains(new Ref(service.name(), member, id)))
                 services.add(asSeenOn(owner, service, text));
@@ -322,8 +322,7 @@ public final class LocalServiceRegistry implements ServiceRegistry {
 
     private List<Ref> refsOf(String owner) {
         List<Ref> refs = new ArrayList<>();
-        registrations
-                .copyOf(owner)
+        new TreeMap<>(registrations.asMap(owner))
                 .forEach((id, text) -> ServiceCodec.name(text).ifPresent(name -> refs.add(new Ref(name, owner, id))));
         return refs;
     }

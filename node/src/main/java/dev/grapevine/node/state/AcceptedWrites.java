@@ -2,10 +2,13 @@ package dev.grapevine.node.state;
 
 import dev.grapevine.state.CounterState;
 import dev.grapevine.state.LocalWrite;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateCommand.Increment;
 import dev.grapevine.state.StateCommand.Update;
 import dev.grapevine.state.StateKey;
+import dev.grapevine.state.StateStore;
+import dev.grapevine.state.StoredCollection;
 import dev.grapevine.state.WriteOutcome;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,16 +26,40 @@ final class AcceptedWrites {
 
     private record Slot(Update update, long sequence, long atNanos) {}
 
+    /** A collection that the batch writes to. */
+    private record Part(StoredCollection stored, SizeChange sizeChange) {}
+
     /** The batch's last writes of node state and of shared entries. Completes on the event loop. */
     final CompletableFuture<List<LocalWrite>> lastWrites = new CompletableFuture<>();
 
     private final Map<StateKey, Slot> slots = new ConcurrentHashMap<>();
+    private final Map<String, Part> parts = new ConcurrentHashMap<>(); // by namespace
+    private final SizeChange totalChange;
+    private final StateStore store;
     private volatile boolean isTaken;
     private long sequence;
     private long bytes;
 
-    /** Adds an update, unless the batch would grow by more than {@code room} bytes. */
-    boolean add(StateKey key, Update update, long nowNanos, long room) {
+    AcceptedWrites(StateStore store) {
+        this.store = store;
+        this.totalChange = new SizeChange(store::size);
+    }
+
+    /** Returns the last update of a key in these batches; null if there is none. */
+    static @Nullable Update latest(List<AcceptedWrites> batches, StateKey key) {
+        for (int i = batches.size() - 1; i >= 0; i--) {
+            Update update = batches.get(i).get(key);
+            if (update != null) return update;
+        }
+        return null;
+    }
+
+    /**
+     * Adds an update, unless the batch would grow by more than {@code room} bytes.
+     *
+     * @param unapplied the batches that the store may lack
+     */
+    boolean add(StateKey key, Update update, long nowNanos, long room, List<AcceptedWrites> unapplied) {
         Slot old = slots.get(key);
         // A replaced write keeps half of its credit. That bounds what is acknowledged and not applied,
         // and lets throughput fall gradually with the number of keys, not at once where they stop fitting a batch.
@@ -45,9 +72,40 @@ final class AcceptedWrites {
                 return false;
             merged = new Increment(later.counter(), sum, later.timeToLiveMillis());
         }
+        Update previous = old == null ? latest(unapplied, key) : old.update;
         slots.put(key, new Slot(merged, sequence++, nowNanos));
+        if (update instanceof StateCommand.Write write) count(write, previous);
         bytes += growth;
         return true;
+    }
+
+    private void count(StateCommand.Write write, @Nullable Update previous) {
+        StateKey key = write.key();
+        Part part = parts.get(key.namespace());
+        if (part == null) {
+            StoredCollection stored = store.collectionOf(key);
+            part = new Part(stored, new SizeChange(stored::size));
+            parts.put(key.namespace(), part);
+        }
+        boolean hadValue = previous instanceof StateCommand.Write earlier
+                ? earlier.value() != null
+                : part.stored.contains(key.name());
+        int keys = (write.value() != null ? 1 : 0) - (hadValue ? 1 : 0);
+        if (keys == 0) return;
+        totalChange.add(keys);
+        if (!Namespaces.isHidden(key)) part.sizeChange.add(keys);
+    }
+
+    /** Returns how this changes the number of all keys with a value. */
+    SizeChange totalChange() {
+        return totalChange;
+    }
+
+    /** Returns how this changes the size of a collection, or of this node's state; null if it has no write to it. */
+    @Nullable
+    SizeChange sizeChange(String namespace) {
+        Part part = parts.get(namespace);
+        return part == null ? null : part.sizeChange;
     }
 
     long bytes() {
@@ -60,10 +118,12 @@ final class AcceptedWrites {
         return slot == null ? null : slot.update;
     }
 
-    /** Notes for each key that is written whether it has a value afterwards. */
-    void addPresenceTo(Map<StateKey, Boolean> presence) {
+    /** Puts the writes to a collection, or to this node's state, under the names of their keys. */
+    void addWritesTo(Map<String, StateCommand.Write> writes, String namespace) {
+        if (!parts.containsKey(namespace)) return;
         slots.forEach((key, slot) -> {
-            if (slot.update instanceof StateCommand.Write write) presence.put(key, write.value() != null);
+            if (key.namespace().equals(namespace) && slot.update instanceof StateCommand.Write write)
+                writes.put(key.name(), write);
         });
     }
 
@@ -75,6 +135,8 @@ final class AcceptedWrites {
     /** Returns the command, with each key at the place of its last write. */
     StateCommand take() {
         isTaken = true;
+        totalChange.beforeApplying();
+        for (Part part : parts.values()) part.sizeChange.beforeApplying();
         List<Slot> ordered = new ArrayList<>(slots.values());
         ordered.sort(Comparator.comparingLong(Slot::sequence));
         List<Update> updates = new ArrayList<>(ordered.size());

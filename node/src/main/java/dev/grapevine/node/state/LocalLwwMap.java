@@ -8,24 +8,32 @@ import dev.grapevine.state.Namespaces;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A view of one namespace of the {@link Replica}, whose conflicts the last writer wins. */
 final class LocalLwwMap<V> extends LocalMap<V, LwwMap.Change<V>> implements LwwMap<V> {
-    private final Function<String, Optional<byte[]>> reader;
+    private final CollectionReader<V> reader;
 
     LocalLwwMap(Replica replica, String name, CheckedCodec<V> codec) {
         super(replica, Namespaces.lwwMap(name), codec, true);
-        this.reader = replica.reader("", namespace);
+        this.reader = new CollectionReader<>(
+                replica,
+                stateKey(""),
+                codec,
+                (key, bytes, row) ->
+                        decode(key, bytes, () -> row == null ? replica.store().get(stateKey(key)) : row.entry()));
+    }
+
+    @Override
+    CollectionReader<V> reader() {
+        return reader;
     }
 
     @Override
     public Optional<V> get(String key) {
-        return reader.apply(key)
-                .map(bytes -> decode(key, bytes, () -> replica.store().get(stateKey(key))));
+        return Optional.ofNullable(reader.get(key));
     }
 
     private V decode(String key, byte[] bytes, Supplier<@Nullable Entry> source) {
@@ -34,7 +42,7 @@ final class LocalLwwMap<V> extends LocalMap<V, LwwMap.Change<V>> implements LwwM
 
     @Override
     public Map<String, V> asMap() {
-        return MapView.of(this::keys, this::get);
+        return MapView.of(reader);
     }
 
     @Override

@@ -34,8 +34,10 @@ abstract class LocalMap<V, C> {
         return StateKey.shared(namespace, key);
     }
 
+    abstract CollectionReader<?> reader();
+
     public Set<String> keys(String prefix) {
-        return replica.names("", namespace, prefix);
+        return reader().sortedNames(prefix);
     }
 
     public CompletableFuture<WriteResult> put(String key, V value) {

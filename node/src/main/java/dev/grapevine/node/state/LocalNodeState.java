@@ -6,6 +6,7 @@ import dev.grapevine.WriteResult;
 import dev.grapevine.node.codec.CheckedCodec;
 import dev.grapevine.stack.Arguments;
 import dev.grapevine.state.Entry;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.wire.Wire;
 import java.time.Duration;
@@ -13,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A view of the members' own state in the {@link Replica}. */
-public record LocalNodeState<V>(Replica replica, String viewPrefix, CheckedCodec<V> codec, Predicate<String> isReserved)
+public record LocalNodeState<V>(Replica replica, String viewPrefix, CheckedCodec<V> codec, boolean showsHidden)
         implements NodeState<V> {
     public LocalNodeState {
         Objects.requireNonNull(viewPrefix, "prefix must not be null");
@@ -30,7 +30,7 @@ public record LocalNodeState<V>(Replica replica, String viewPrefix, CheckedCodec
 
     private String stored(String key) {
         String stored = StateKey.checkName(viewPrefix.concat(key)); // unlike +, concat rejects null
-        if (isReserved.test(stored))
+        if (!isShown(stored))
             throw new IllegalArgumentException("key " + stored + " is reserved for the service registry");
         return stored;
     }
@@ -38,7 +38,16 @@ public record LocalNodeState<V>(Replica replica, String viewPrefix, CheckedCodec
     @Override
     public Optional<V> get(String owner, String key) {
         String stored = stored(key);
-        return replica.reader(Arguments.memberName(owner), "").apply(stored).map(bytes -> decode(owner, stored, bytes));
+        return Optional.ofNullable(reader(owner).get(stored));
+    }
+
+    private boolean isShown(String stored) {
+        return showsHidden || !Namespaces.isHidden(stored);
+    }
+
+    private CollectionReader<V> reader(String owner) {
+        StateKey collection = StateKey.nodeState(Arguments.memberName(owner), "");
+        return new CollectionReader<>(replica, collection, codec, (key, bytes, row) -> decode(owner, key, bytes));
     }
 
     private V decode(String owner, String stored, byte[] bytes) {
@@ -48,28 +57,16 @@ public record LocalNodeState<V>(Replica replica, String viewPrefix, CheckedCodec
 
     @Override
     public Set<String> keys(String owner, String prefix) {
-        Arguments.memberName(owner);
+        CollectionReader<V> reader = reader(owner);
         String start = stored(prefix);
         Set<String> keys = new TreeSet<>();
-        for (String key : replica.names(owner, "", start))
-            if (!isReserved.test(key)) keys.add(key.substring(viewPrefix.length()));
+        for (String key : reader.sortedNames(start)) if (isShown(key)) keys.add(key.substring(viewPrefix.length()));
         return keys;
     }
 
     @Override
     public Map<String, V> asMap(String owner) {
-        Arguments.memberName(owner);
-        return MapView.of(() -> keys(owner), key -> get(owner, key));
-    }
-
-    /** Reads what {@link #asMap} shows in one pass. The codec must reject nothing. */
-    public Map<String, V> copyOf(String owner) {
-        if (owner.equals(replica.owner())) return new TreeMap<>(asMap(owner)); // with the writes that are still queued
-        Map<String, V> values = new TreeMap<>();
-        replica.store().forEachValueOf(Arguments.memberName(owner), viewPrefix, (key, bytes) -> {
-            if (!isReserved.test(key)) values.put(key.substring(viewPrefix.length()), decode(owner, key, bytes));
-        });
-        return values;
+        return MapView.ofNodeState(reader(owner), viewPrefix, showsHidden);
     }
 
     @Override
@@ -122,7 +119,7 @@ public record LocalNodeState<V>(Replica replica, String viewPrefix, CheckedCodec
 
     private Subscription listen(Predicate<StateKey> keys, Consumer<? super Change<V>> listener) {
         return replica.listen(
-                key -> !key.isShared() && keys.test(key) && !isReserved.test(key.name()),
+                key -> !key.isShared() && keys.test(key) && isShown(key.name()),
                 change -> CheckedCodec.skippingFailure(() -> changeOf(change.key(), change.after()))
                         .ifPresent(listener));
     }

@@ -11,16 +11,15 @@ import dev.grapevine.wire.Wire;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A view of one namespace of the {@link Replica}, whose keys are the elements. */
@@ -29,31 +28,35 @@ final class LocalORSet<E> implements ORSet<E> {
 
     private final Replica replica;
     private final String namespace;
-    private final Function<String, Optional<byte[]>> reader;
+    private final CollectionReader<E> reader;
     private final CheckedCodec<E> codec;
 
     LocalORSet(Replica replica, String name, CheckedCodec<E> codec) {
         this.replica = replica;
         this.namespace = Namespaces.set(name);
-        this.reader = replica.reader("", namespace);
+        this.reader = new CollectionReader<>(
+                replica, StateKey.shared(namespace, ""), codec, (key, bytes, row) -> decode(key));
         this.codec = codec;
     }
 
     @Override
     public boolean contains(E element) {
-        return reader.apply(keyOfElement(element)).isPresent();
-    }
-
-    @Override
-    public Set<E> elements() {
-        Set<E> elements = new LinkedHashSet<>();
-        for (String key : replica.names("", namespace, "")) elementOf(key).ifPresent(elements::add);
-        return elements;
+        return reader.contains(keyOfElement(element));
     }
 
     @Override
     public Set<E> asSet() {
-        return Collections.unmodifiableSet(new MapView.LiveSet<E>(() -> List.copyOf(elements())) {
+        return Collections.unmodifiableSet(new MapView.LiveSet<E>() {
+            @Override
+            public Iterator<E> iterator() {
+                return reader.values(key -> true, (key, element) -> element);
+            }
+
+            @Override
+            public int size() {
+                return reader.size();
+            }
+
             @Override
             @SuppressWarnings("unchecked") // the codec rejects another type
             public boolean contains(@Nullable Object element) {
@@ -103,8 +106,10 @@ final class LocalORSet<E> implements ORSet<E> {
     }
 
     private CompletableFuture<WriteResult> writeEach(byte @Nullable [] value, long timeToLiveMillis) {
+        Set<String> keys = new LinkedHashSet<>();
+        reader.names(key -> true, key -> key).forEachRemaining(keys::add);
         return replica.writeInParts(
-                replica.names("", namespace, ""),
+                keys,
                 key -> new StateCommand.Write(StateKey.shared(namespace, key), value, null, false, timeToLiveMillis));
     }
 
@@ -135,12 +140,16 @@ final class LocalORSet<E> implements ORSet<E> {
         return isOwnKey(element) ? (String) element : SetElements.keyOf(codec.encode(null, element));
     }
 
-    @SuppressWarnings("unchecked") // E is String
     private Optional<E> elementOf(String key) {
-        if (codec.isString() && SetElements.isPlain(key)) return Optional.of((E) key);
-        return CheckedCodec.skippingFailure(() -> codec.decode(
+        return CheckedCodec.skippingFailure(() -> decode(key));
+    }
+
+    @SuppressWarnings("unchecked") // E is String
+    private E decode(String key) {
+        if (codec.isString() && SetElements.isPlain(key)) return (E) key;
+        return codec.decode(
                 SetElements.bytesOf(key),
                 key,
-                () -> codec.failures().writerOf(replica.store().get(StateKey.shared(namespace, key)))));
+                () -> codec.failures().writerOf(replica.store().get(StateKey.shared(namespace, key))));
     }
 }

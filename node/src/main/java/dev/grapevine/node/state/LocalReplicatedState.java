@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,22 +41,17 @@ public record LocalReplicatedState(
         implements ReplicatedState {
     @Override
     public <V> NodeState<V> nodeState(String prefix, Codec<V> codec) {
-        return nodeState(
-                prefix,
-                codec,
-                key -> key.startsWith(Namespaces.SERVICE_PREFIX)
-                        || key.equals(Namespaces.NODE_CHECKS)
-                        || Namespaces.isAnnouncement(key));
+        return nodeState(prefix, codec, false);
     }
 
     /** Returns a view that includes the reserved keys. */
     public <V> LocalNodeState<V> unrestrictedNodeState(String prefix, Codec<V> codec) {
-        return nodeState(prefix, codec, key -> false);
+        return nodeState(prefix, codec, true);
     }
 
-    private <V> LocalNodeState<V> nodeState(String prefix, Codec<V> codec, Predicate<String> isReserved) {
+    private <V> LocalNodeState<V> nodeState(String prefix, Codec<V> codec, boolean showsHidden) {
         return new LocalNodeState<>(
-                replica, prefix, new CheckedCodec<>(codec, "node state", replica.owner(), failures), isReserved);
+                replica, prefix, new CheckedCodec<>(codec, "node state", replica.owner(), failures), showsHidden);
     }
 
     @Override

@@ -7,8 +7,6 @@ import dev.grapevine.node.listeners.Coalescing;
 import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.CounterState;
-import dev.grapevine.state.Entry;
-import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateKey;
@@ -17,20 +15,15 @@ import dev.grapevine.state.StateStore;
 import dev.grapevine.state.VersionVector;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +31,12 @@ import org.jspecify.annotations.Nullable;
  * the machine.
  */
 public record Replica(
-        String owner, Driver driver, StateReplica machine, ListenerRegistry listeners, WriteBuffer writes) {
+        String owner,
+        Driver driver,
+        StateReplica machine,
+        ListenerRegistry listeners,
+        WriteBuffer writes,
+        DecodedValues decoded) {
     private static final int WRITES_PER_PART = 1000;
 
     /** Returns the store, which may lack accepted writes. Most of its methods need {@link Driver#read}; {@link StateStore} names those that do not. */
@@ -47,103 +45,34 @@ public record Replica(
         return machine.store();
     }
 
-    private void beforeRead() {
+    void beforeRead() {
         driver.checkCaller();
         writes.awaitOwnWrites();
-    }
-
-    /** Returns a function from a name to its winning value, in a node's state or in a collection. */
-    Function<String, Optional<byte[]>> reader(String node, String namespace) {
-        Function<String, byte @Nullable []> values = machine.store().latestValues(node, namespace);
-        return name -> {
-            beforeRead();
-            List<AcceptedWrites> batches = writes.unapplied();
-            if (!batches.isEmpty()
-                    && latest(batches, new StateKey(node, namespace, name)) instanceof StateCommand.Write write)
-                return Optional.ofNullable(write.value()).map(byte[]::clone);
-            return Optional.ofNullable(values.apply(name));
-        };
-    }
-
-    private static StateCommand.@Nullable Update latest(List<AcceptedWrites> batches, StateKey key) {
-        for (int i = batches.size() - 1; i >= 0; i--) {
-            StateCommand.Update update = batches.get(i).get(key);
-            if (update != null) return update;
-        }
-        return null;
-    }
-
-    /** Returns an entry with its versions. An accepted write has none yet, so this waits for the event loop if there is one. */
-    @Nullable
-    Entry entry(StateKey key) {
-        StateStore store = store();
-        return latest(writes.unapplied(), key) == null ? store.get(key) : driver.read(() -> store.get(key));
-    }
-
-    /** Returns the keys of a node's state or a collection that have this prefix and a value, in ascending order. */
-    Set<String> names(String node, String namespace, String prefix) {
-        StateKey.checkName(Objects.requireNonNull(prefix, "prefix must not be null"));
-        StateStore store = store();
-        Map<StateKey, Boolean> accepted = presence(writes.unapplied());
-        Set<String> names = new TreeSet<>();
-        BiConsumer<StateKey, Entry> collector = (key, entry) -> {
-            if (entry.hasValue() && key.name().startsWith(prefix)) names.add(key.name());
-        };
-        if (node.isEmpty()) Namespaces.forEachEntry(store, namespace, collector);
-        else Namespaces.nodeStateOf(store, node).forEach(collector);
-        accepted.forEach((key, hasValue) -> {
-            if (!key.owner().equals(node)
-                    || !key.namespace().equals(namespace)
-                    || !key.name().startsWith(prefix)) return;
-            if (hasValue) names.add(key.name());
-            else names.remove(key.name());
-        });
-        return names;
-    }
-
-    private static Map<StateKey, Boolean> presence(List<AcceptedWrites> batches) {
-        Map<StateKey, Boolean> presence = new HashMap<>();
-        for (AcceptedWrites batch : batches) batch.addPresenceTo(presence);
-        return presence;
     }
 
     /** Returns the number of keys with a value. */
     int size() {
         StateStore store = store();
-        return (int) sum(writes.unapplied(), batches -> {
-            long size = store.size();
-            for (Map.Entry<StateKey, Boolean> write : presence(batches).entrySet()) {
-                Entry stored = store.get(write.getKey());
-                size += (write.getValue() ? 1 : 0) - (stored != null && stored.hasValue() ? 1 : 0);
-            }
-            return size;
-        });
+        List<AcceptedWrites> batches = writes.unapplied();
+        return SizeChange.apply(store.size(), batches, AcceptedWrites::totalChange);
     }
 
     /** Returns the value of a counter whose increments have this key. */
     public long counterValue(String name, StateKey key) {
         StateStore store = store();
-        return sum(
-                writes.unapplied().stream()
-                        .filter(batch -> batch.get(key) != null)
-                        .toList(),
-                batches -> {
-                    long value = CounterState.value(store, name);
-                    for (AcceptedWrites batch : batches)
-                        if (batch.get(key) instanceof StateCommand.Increment increment) value += increment.delta();
-                    return value;
-                });
-    }
-
-    /** Sums over the store and the batches that it lacks. One that is being applied could count twice, so it is waited for. */
-    private long sum(List<AcceptedWrites> batches, ToLongFunction<List<AcceptedWrites>> total) {
+        List<AcceptedWrites> batches = writes.unapplied().stream()
+                .filter(batch -> batch.get(key) != null)
+                .toList();
+        // A batch that is being applied could count twice, so it is waited for.
         for (int i = 0; i < batches.size(); i++) {
             AcceptedWrites oldest = batches.get(i);
-            long sum = oldest.isTaken() ? 0 : total.applyAsLong(batches.subList(i, batches.size()));
-            if (!oldest.isTaken()) return sum;
+            long value = oldest.isTaken() ? 0 : CounterState.value(store, name);
+            for (AcceptedWrites batch : batches.subList(i, batches.size()))
+                if (batch.get(key) instanceof StateCommand.Increment increment) value += increment.delta();
+            if (!oldest.isTaken()) return value;
             driver.join(oldest.lastWrites.exceptionally(error -> List.of()));
         }
-        return total.applyAsLong(List.of());
+        return CounterState.value(store, name);
     }
 
     /** Like {@link #afterAcceptedWrites}, also for writes that wait, which may take as long as flow control does. */

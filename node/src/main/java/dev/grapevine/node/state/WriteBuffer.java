@@ -96,7 +96,7 @@ public final class WriteBuffer {
                 || driver.closed().isDone()) return null;
         long room = machine.writeCredit(key) - acceptedBytes - data.bytes - control.bytes;
         if (accepting != null && add(accepting, key, update, nowNanos, room)) return accepting;
-        AcceptedWrites batch = new AcceptedWrites();
+        AcceptedWrites batch = new AcceptedWrites(machine.store());
         if (!add(batch, key, update, nowNanos, room)) return null;
         accepting = batch;
         List<AcceptedWrites> batches = new ArrayList<>(unapplied);
@@ -108,7 +108,7 @@ public final class WriteBuffer {
 
     private boolean add(AcceptedWrites batch, StateKey key, Update update, long nowNanos, long room) {
         long before = batch.bytes();
-        boolean isAdded = batch.add(key, update, nowNanos, room);
+        boolean isAdded = batch.add(key, update, nowNanos, room, unapplied);
         acceptedBytes += batch.bytes() - before;
         return isAdded;
     }

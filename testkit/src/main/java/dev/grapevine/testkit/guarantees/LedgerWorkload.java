@@ -9,7 +9,6 @@ import dev.grapevine.testkit.history.Pod;
 import dev.grapevine.testkit.history.Setup.Option;
 import dev.grapevine.testkit.history.Workload;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -139,7 +138,7 @@ final class LedgerWorkload implements Workload {
     }
 
     private static Set<String> keys(Instance instance) {
-        return new LinkedHashSet<>(map(instance).keys());
+        return map(instance).keys("");
     }
 
     private static LwwMap<byte[]> map(Instance instance) {

@@ -5,6 +5,7 @@ import dev.grapevine.LwwMap;
 import dev.grapevine.examples.spring.shared.Order;
 import dev.grapevine.examples.spring.shared.Settings;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -50,6 +51,6 @@ class OrdersController {
 
     @GetMapping("/orders")
     List<Order> orders() {
-        return List.copyOf(orders.asMap().values());
+        return List.copyOf(new TreeMap<>(orders.asMap()).values());
     }
 }
