@@ -2,6 +2,7 @@ package dev.grapevine.bench;
 
 import dev.grapevine.bench.agent.AgentSuite;
 import dev.grapevine.bench.app.AppSuite;
+import dev.grapevine.bench.growth.GrowthSuite;
 import dev.grapevine.bench.harness.Comparison;
 import dev.grapevine.bench.harness.Suite;
 import dev.grapevine.bench.membership.ClusterSuite;
@@ -35,6 +36,7 @@ import picocli.CommandLine.Option;
             MembershipSuite.class,
             AgentSuite.class,
             SweepSuite.class,
+            GrowthSuite.class,
             ClusterSuite.class,
             JoinSuite.class,
             ContentionSuite.class,
