@@ -11,7 +11,7 @@ import java.util.function.LongConsumer;
  * }</pre>
  *
  * <p>In the {@linkplain ReplicatedState costs} below, w is the number of processes that have changed this counter. Those that have
- * ended are folded into one in the background.
+ * ended, and changes that were deleted or have expired, count until they are cleaned up in the background.
  */
 public interface PNCounter {
     /**

@@ -99,7 +99,7 @@ class CollectionViewsTest {
     @Test
     void aKeyThatIsWrittenDuringAPassComesOnce() {
         strings(node).putAll(Map.of("a", "1", "b", "1")).join();
-        strings(node).put("c", "1");
+        strings(node).putAll(Map.of("a", "not applied yet", "c", "1"));
         List<String> visited = new ArrayList<>();
         for (String key : strings(node).keys()) {
             visited.add(key);

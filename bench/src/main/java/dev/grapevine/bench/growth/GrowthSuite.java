@@ -49,7 +49,7 @@ public final class GrowthSuite extends Suite {
                 .toList();
         List<GrowthTrial.Times> all = new ArrayList<>();
         for (String type : types)
-            try (ChildJvm jvm = startJvm(type, List.of(), List.of("-XX:+UseParallelGC", "-Xms4g", "-Xmx4g"))) {
+            try (ChildJvm jvm = startJvm(type, List.of(), List.of("-XX:+UseParallelGC", "-Xms1g", "-Xmx4g"))) {
                 all.addAll(jvm.ask(new GrowthTrial(type, sizes), Duration.ofMinutes(10)));
             }
         List<String> columns = new ArrayList<>(List.of("stated"));
@@ -60,8 +60,9 @@ public final class GrowthSuite extends Suite {
             String cost = costs.of(times.method());
             List<String> cells = new ArrayList<>(List.of(cost));
             for (int i = 0; i < sizes.size(); i++) {
-                cells.add(String.format(Locale.ROOT, "%,.0f", times.nanos().get(i)));
-                double growth = times.nanos().get(i) / times.nanos().getFirst();
+                double nanos = times.nanos().get(i);
+                cells.add(Double.isNaN(nanos) ? "does not fit" : String.format(Locale.ROOT, "%,.0f", nanos));
+                double growth = nanos / times.nanos().getFirst();
                 if (growth > TOLERANCE * StatedCosts.growth(cost, MIN_ENTRIES, sizes.get(i)))
                     failures.append(String.format(
                             Locale.ROOT,

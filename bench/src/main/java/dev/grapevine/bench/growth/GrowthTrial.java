@@ -1,20 +1,25 @@
 package dev.grapevine.bench.growth;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.RejectedException;
 import dev.grapevine.bench.harness.Request;
 import dev.grapevine.bench.harness.Worker;
+import dev.grapevine.core.RejectionReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /** Times the calls of one {@link Subject} at each size, on a node without peers. */
 public record GrowthTrial(String type, List<Integer> sizes) implements Request<List<GrowthTrial.Times>> {
-    private static final long CALL_BUDGET_NANOS = 10_000_000;
+    private static final long ROUND_NANOS = 5_000_000;
+    private static final long SLOW_NANOS = 200_000_000;
+    private static final int MIN_ROUNDS = 5;
     private static final int WRITES_AT_ONCE = 1_000;
 
-    /** The nanoseconds of a {@link Call} at each size. */
+    /** The nanoseconds of a {@link Call} at each size; NaN where its entries exceed the limit of the state. */
     public record Times(String label, String method, List<Double> nanos) {}
 
     @Override
@@ -22,7 +27,7 @@ public record GrowthTrial(String type, List<Integer> sizes) implements Request<L
         Grapevine node = Grapevine.builder("growth").bind("127.0.0.1:0").start();
         try {
             Subject subject = new Subject(node, type);
-            timeAll(node, subject, sizes.getFirst()); // for the JIT compiler
+            for (int i = 0; i < 2; i++) timeAll(node, subject, sizes.getFirst()); // for the JIT compiler
             Map<String, Times> times = new LinkedHashMap<>();
             for (Call call : subject.calls)
                 times.put(call.label(), new Times(call.label(), call.method(), new ArrayList<>()));
@@ -37,10 +42,22 @@ public record GrowthTrial(String type, List<Integer> sizes) implements Request<L
     }
 
     private static Map<String, Double> timeAll(Grapevine node, Subject subject, int size) {
-        fill(node, subject, size);
         Map<String, Double> nanos = new LinkedHashMap<>();
-        for (Call call : subject.calls) nanos.put(call.label(), time(node, subject, call));
+        if (fits(() -> fill(node, subject, size)))
+            for (Call call : subject.calls) fits(() -> nanos.put(call.label(), time(node, subject, call)));
         return nanos;
+    }
+
+    /** Returns false if the state has reached its limit, as it does before a million counters. */
+    private static boolean fits(Runnable writes) {
+        try {
+            writes.run();
+            return true;
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof RejectedException rejected
+                    && rejected.reason() == RejectionReason.LIMIT_EXCEEDED) return false;
+            throw e;
+        }
     }
 
     private static void fill(Grapevine node, Subject subject, int entries) {
@@ -62,13 +79,16 @@ public record GrowthTrial(String type, List<Integer> sizes) implements Request<L
         if (call.method().matches("ORSet\\.(clear|expireAfter).*"))
             return timeRound(node, call, 1); // they change all entries
         double fastest = Double.MAX_VALUE;
-        long endNanos = System.nanoTime() + CALL_BUDGET_NANOS;
-        // The rounds grow, so that a call that is slow at this size is not repeated.
-        for (int calls = 1;
-                System.nanoTime() < endNanos || calls == 1;
-                calls = Math.min(4 * calls, Subject.USED_ENTRIES)) {
-            fastest = Math.min(fastest, timeRound(node, call, calls));
+        long startNanos = System.nanoTime();
+        int calls = 1;
+        // The first round may decode what later ones find kept. A fast call gets more, since any may meet a pause.
+        for (int round = 0;
+                round < 2 || System.nanoTime() - startNanos < (round < MIN_ROUNDS ? SLOW_NANOS : ROUND_NANOS);
+                round++) {
+            double nanos = timeRound(node, call, calls);
+            fastest = Math.min(fastest, nanos);
             if (call.method().matches(".*\\.(remove|delete).*")) fill(node, subject, calls);
+            if (nanos * calls < ROUND_NANOS) calls = Math.min(4 * calls, Subject.USED_ENTRIES);
         }
         return fastest;
     }
