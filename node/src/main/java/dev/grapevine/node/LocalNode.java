@@ -56,6 +56,7 @@ import dev.grapevine.node.rpc.LocalRpc;
 import dev.grapevine.node.rumor.Rumors;
 import dev.grapevine.node.seeds.SeedDiscovery;
 import dev.grapevine.node.services.LocalServiceRegistry;
+import dev.grapevine.node.state.Flushes;
 import dev.grapevine.node.state.LocalReplicatedState;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.state.WriteBuffer;
@@ -193,7 +194,11 @@ final class LocalNode implements Grapevine {
                         router.health()::hasSynced);
         LocalStateBackup backup = new LocalStateBackup(replica, setAside, this::initialSync, this::isCurrent);
         state = new LocalReplicatedState(
-                replica, store, storedMaps == null ? null : storedMaps::flush, backup, decodingFailures);
+                replica,
+                store == null ? null : new Flushes(replica, store),
+                storedMaps == null ? null : storedMaps::flush,
+                backup,
+                decodingFailures);
         PublishBuffer published =
                 new PublishBuffer(name, driver, router::generation, router.health(), meters, operations, bufferBytes);
         topics = new Topics(driver, listeners, meters, spans, published, decodingFailures);

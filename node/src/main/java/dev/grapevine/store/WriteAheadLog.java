@@ -2,7 +2,6 @@ package dev.grapevine.store;
 
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
-import dev.grapevine.runtime.WorkerPool;
 import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -274,7 +273,10 @@ public final class WriteAheadLog implements AutoCloseable {
         writer.wake();
     }
 
-    /** Returns a future that completes when all earlier changes are fsynced, or fails on a disk error. */
+    /**
+     * Returns a future that completes when all earlier changes are fsynced, or fails on a disk error. Its stages may run on the
+     * writer thread, so they must not block.
+     */
     public synchronized CompletableFuture<Void> flush() {
         if (closed) return CompletableFuture.failedFuture(new IOException(location + " is closed"));
         CompletableFuture<Void> flush = new CompletableFuture<>();
@@ -317,9 +319,6 @@ public final class WriteAheadLog implements AutoCloseable {
 
         void await(CompletableFuture<Void> flush);
 
-        /** Runs the completion of a flush. */
-        void complete(Runnable completion);
-
         /** Returns once the closed log is finished. */
         void join();
     }
@@ -349,11 +348,6 @@ public final class WriteAheadLog implements AutoCloseable {
         @Override
         public void await(CompletableFuture<Void> flush) {
             flush.join();
-        }
-
-        @Override
-        public void complete(Runnable completion) {
-            WorkerPool.SHARED.execute(completion); // on another thread, since dependent stages may block
         }
 
         @Override
@@ -419,11 +413,6 @@ public final class WriteAheadLog implements AutoCloseable {
             endTurn();
             while (!flush.isDone()) finish(write());
             flush.join();
-        }
-
-        @Override
-        public void complete(Runnable completion) {
-            completion.run(); // a simulated driver defers the stages of the futures that it adopts
         }
 
         @Override
@@ -575,11 +564,10 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     private void completeFlushes(@Nullable IOException error) {
-        for (CompletableFuture<Void> flush : pendingFlushes)
-            writer.complete(() -> {
-                if (error == null) flush.complete(null);
-                else flush.completeExceptionally(error);
-            });
+        for (CompletableFuture<Void> flush : pendingFlushes) {
+            if (error == null) flush.complete(null);
+            else flush.completeExceptionally(error);
+        }
         pendingFlushes.clear();
     }
 

@@ -113,6 +113,25 @@ class SimulatedDisksTest {
     }
 
     @Test
+    void eachFlushTimesOutAtItsOwnDeadline() {
+        try (SimulatedCluster cluster = cluster(1)) {
+            cluster.node(0).state().flush(ofSeconds(1)).join(); // its timer is still set
+            cluster.slowDisk(0, ofMinutes(1));
+            write(cluster, 0, 1);
+            List<CompletableFuture<Void>> flushes = LongStream.of(6, 2, 4)
+                    .mapToObj(seconds -> cluster.node(0).state().flush(ofSeconds(seconds)))
+                    .toList();
+            cluster.runFor(ofMillis(1_900));
+            assertThat(flushes).extracting(CompletableFuture::isDone).containsExactly(false, false, false);
+            cluster.runFor(ofSeconds(2));
+            assertThat(flushes).extracting(CompletableFuture::isDone).containsExactly(false, true, false);
+            cluster.runFor(ofSeconds(2));
+            assertThat(flushes).extracting(CompletableFuture::isDone).containsExactly(false, true, true);
+            assertThatThrownBy(flushes.getFirst()::join).hasMessageContaining("within 6000 ms");
+        }
+    }
+
+    @Test
     void aSlowDiskDelaysFlushesAlsoAfterARestart() {
         try (SimulatedCluster cluster = cluster(1)) {
             Fault slow = cluster.slowDisk(0, ofSeconds(30));

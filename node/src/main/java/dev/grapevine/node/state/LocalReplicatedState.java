@@ -1,6 +1,5 @@
 package dev.grapevine.node.state;
 
-import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.MultiValueMap;
@@ -15,15 +14,12 @@ import dev.grapevine.Verification;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.node.codec.CheckedCodec;
 import dev.grapevine.node.codec.DecodingFailures;
-import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.state.AuditResult;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +27,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens the views of the {@link Replica}.
  *
+ * @param flushes null without a data directory
  * @param flushStoredMaps takes a timeout in nanoseconds; null without a backing store
  */
 public record LocalReplicatedState(
         Replica replica,
-        @Nullable NodeStore store,
+        @Nullable Flushes flushes,
         @Nullable LongFunction<CompletableFuture<Void>> flushStoredMaps,
         StateBackup backup,
         DecodingFailures failures)
@@ -115,34 +112,15 @@ public record LocalReplicatedState(
         long timeoutNanos = Waits.toNanos(timeout);
         if (flushStoredMaps == null) return flushLog(timeout);
         CompletableFuture<Void> saved = flushStoredMaps.apply(timeoutNanos);
-        return store == null ? saved : flushLog(timeout).thenCompose(done -> saved);
+        return flushes == null ? saved : flushLog(timeout).thenCompose(done -> saved);
     }
 
     private CompletableFuture<Void> flushLog(Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
-        if (store == null)
+        if (flushes == null)
             return replica.driver()
                     .failed(new RejectedException(
                             RejectionReason.UNSUPPORTED, "cannot flush: " + replica.owner() + " has no dataDirectory"));
-        CompletableFuture<Void> flushed = replica.afterAllWrites(() -> replica.driver()
-                .adopt(store.flush().exceptionally(error -> {
-                    throw flushFailure(error);
-                })));
-        if (flushed.isDone()) return flushed;
-        CompletableFuture<Void> timer = replica.driver().promise();
-        timer.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS).whenComplete((cancelled, timedOut) -> {
-            if (timedOut == null) return;
-            String message = "the disk did not complete a flush within " + timeout.toMillis() + " ms";
-            var failure = new ClusterTimeoutException(message, List.of(replica.owner()));
-            // The caller's stages must not run on the JDK's timer thread.
-            replica.driver().executor().execute(() -> flushed.completeExceptionally(failure));
-        });
-        flushed.whenComplete((result, failure) -> timer.complete(null));
-        return flushed;
-    }
-
-    private RejectedException flushFailure(Throwable error) {
-        RejectionReason reason = replica.driver().closed().isDone() ? RejectionReason.CLOSED : RejectionReason.STORAGE;
-        return new RejectedException(reason, "cannot flush: " + error.getMessage(), error, null);
+        return flushes.start(timeout, timeoutNanos);
     }
 }

@@ -20,6 +20,7 @@ import dev.grapevine.state.StateReplica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -169,6 +170,24 @@ public final class WriteBuffer {
     /** Completes when the machine has applied or rejected the writes that wait now. */
     synchronized CompletableFuture<?> afterWaitingWrites() {
         return CompletableFuture.allOf(data.last, control.last).exceptionally(error -> null);
+    }
+
+    /**
+     * Runs an action once the machine has applied or rejected all writes so far. That may be on the event loop.
+     *
+     * @param action gets null, or the error for which accepted writes were not applied
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // the action reports the outcome
+    void whenApplied(Consumer<@Nullable Throwable> action) {
+        if (data.bytes + control.bytes == 0) whenAcceptedAreApplied(action);
+        else afterWaitingWrites().thenRun(() -> whenAcceptedAreApplied(action));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the action reports the outcome
+    private void whenAcceptedAreApplied(Consumer<@Nullable Throwable> action) {
+        List<AcceptedWrites> batches = unapplied;
+        if (batches.isEmpty()) action.accept(null);
+        else batches.getLast().lastWrites.whenComplete((last, error) -> action.accept(error));
     }
 
     /** Leaves all further writes to the machine, which is about to drain or stop. */

@@ -307,7 +307,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
         meters.add(samples -> samples.add(sample(Metric.DISK_QUEUE_RECORDS, log.queuedRecords())));
     }
 
-    /** Returns a future that completes when all earlier events are fsynced. */
+    /** Returns a future that completes when all earlier events are fsynced. Its stages must not block. */
     public synchronized CompletableFuture<Void> flush() {
         return suspended == null
                 ? log.flush()
