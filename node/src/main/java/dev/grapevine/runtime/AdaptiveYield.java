@@ -4,8 +4,10 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Yields the CPU before a wait that is likely to be short. Putting a thread to sleep and waking it costs more than a small
- * request does, most of all in a virtual machine whose core has gone idle. But a yield to a thread that computes loses a whole
- * time slice, so after a slow one the process does without for a while. RocksDB's write threads wait in a similar way.
+ * request does, most of all in a virtual machine whose core has gone idle. RocksDB's write threads wait in a similar way.
+ *
+ * <p>Waits are short only while an event loop is busy, so at other times no thread yields. And a yield to a thread that computes
+ * loses a whole time slice, so after a slow one the process does without for a while, and for twice as long if that recurs.
  */
 final class AdaptiveYield {
     private static final int MAX_YIELDS = 8;
@@ -13,19 +15,32 @@ final class AdaptiveYield {
     private static final int BACKOFF_FACTOR = 10; // so that slow yields take a tenth of the time at most
     private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
 
+    private static volatile long allowedUntilNanos = System.nanoTime();
     private static volatile long backoffUntilNanos = System.nanoTime();
+    private static volatile long backoffNanos;
 
     private AdaptiveYield() {}
+
+    /** Notes that an event loop is busy. */
+    static void allowUntil(long nanos) {
+        allowedUntilNanos = nanos;
+    }
 
     /** Lets other threads run. Returns false if the caller had better block. */
     @SuppressWarnings("ThreadPriorityCheck") // only speed depends on it
     static boolean once() {
         long before = System.nanoTime();
-        if (before - backoffUntilNanos < 0 || Thread.currentThread().isVirtual()) return false;
+        if (before - allowedUntilNanos > 0
+                || before - backoffUntilNanos < 0
+                || Thread.currentThread().isVirtual()) return false;
         Thread.yield();
         long after = System.nanoTime();
         if (after - before < SLOW_NANOS) return true;
-        backoffUntilNanos = after + Math.min(BACKOFF_FACTOR * (after - before), MAX_BACKOFF_NANOS);
+        if (before - backoffUntilNanos < 0) return false; // another thread has lost the same time slice
+        long nanos = BACKOFF_FACTOR * (after - before);
+        if (before - backoffUntilNanos < nanos) nanos = Math.max(nanos, 2 * backoffNanos);
+        backoffNanos = Math.min(nanos, MAX_BACKOFF_NANOS);
+        backoffUntilNanos = after + backoffNanos;
         return false;
     }
 

@@ -193,7 +193,7 @@ final class Connection implements LoopHandler {
     /** Writes as much as the socket accepts. Returns false if the connection failed. */
     private boolean send(ByteBuffer bytes) {
         try {
-            int sent = channel.write(bytes);
+            int sent = bytes.isDirect() ? channel.write(bytes) : writeCopy(bytes);
             if (sent > 0) {
                 lastActivityNanos = System.nanoTime();
                 runner.counters.add(Counter.TCP_BYTES_OUT, sent);
@@ -203,6 +203,18 @@ final class Connection implements LoopHandler {
             fail(CloseReason.RESET);
             return false;
         }
+    }
+
+    /** The JDK would copy the bytes to a direct buffer that is as large, and that the calling thread keeps. */
+    private int writeCopy(ByteBuffer bytes) throws IOException {
+        int start = bytes.position();
+        ByteBuffer copy = loop.outgoing;
+        do {
+            int size = Math.min(bytes.remaining(), copy.capacity());
+            copy.clear().put(0, bytes, bytes.position(), size).limit(size);
+            bytes.position(bytes.position() + channel.write(copy));
+        } while (bytes.hasRemaining() && !copy.hasRemaining());
+        return bytes.position() - start;
     }
 
     private void read() {
@@ -302,6 +314,7 @@ final class Connection implements LoopHandler {
         loop.deadlines.remove(alarm);
         sendBuffer.clear();
         TcpSockets.closeQuietly(channel);
+        loop.wake(); // the selector closes the socket
         transport.remove(id);
     }
 
@@ -341,6 +354,8 @@ final class Connection implements LoopHandler {
         if (key == null || !key.isValid() || connecting) return;
         int operations = (peerEnded || isPaused() ? 0 : SelectionKey.OP_READ)
                 | (sendBuffer.isEmpty() ? 0 : SelectionKey.OP_WRITE);
+        if (key.interestOps() == operations) return;
         key.interestOps(operations);
+        loop.wake();
     }
 }

@@ -74,7 +74,8 @@ public interface Driver extends AutoCloseable {
     }
 
     /**
-     * Like {@link #command(Command)}, for a caller that completes a {@link #promise} of its own.
+     * Like {@link #command(Command)}, for a request whose caller completes a {@link #promise} of its own. The calling thread may run
+     * the machine, as with {@link #send}.
      *
      * @param completion gets the machine's result or a {@link Throwable}; otherwise as for {@link #completeLater}
      */
@@ -91,6 +92,14 @@ public interface Driver extends AutoCloseable {
      *     the machine has stopped, it may run on the calling thread, and {@code command} may not be called
      */
     void submit(Supplier<Command> command, Consumer<Object> onDone);
+
+    /**
+     * Like {@link #submit}, for a command that sends a message, and whose result says nothing. If the event loop is asleep, the
+     * calling thread may run the machine in its place. So it must hold no lock that the event loop takes.
+     */
+    default void send(Command command) {
+        submit(() -> command, outcome -> {});
+    }
 
     /**
      * Like {@link #submit}, but the command precedes every packet and tick from now on. It is for what the application was told has
@@ -150,8 +159,13 @@ public interface Driver extends AutoCloseable {
         return future.join();
     }
 
-    /** Wraps the future of external work, such as a disk write, so that it behaves like those of {@link #command}. */
-    <T> CompletableFuture<T> adopt(CompletableFuture<T> external);
+    /**
+     * Returns a future that completes with that of external work, such as a disk write; in a simulation, at a deterministic time. Its
+     * stages may run on the thread that does the work, so they must neither block nor call application code.
+     */
+    default <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
+        return external;
+    }
 
     /**
      * Counts a disk failure and reports it to the listener.

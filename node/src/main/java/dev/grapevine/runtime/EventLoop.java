@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -31,6 +32,9 @@ import java.util.function.Supplier;
  * <p>Each pass selects, handles ready sockets and submitted tasks, and fires timers last, so that a machine sees an ack
  * that is already in a socket buffer before the timeout that it cancels. The loop also detects its own pauses (GC, CPU
  * starvation) and reports them to the machines.
+ *
+ * <p>The machines and sockets belong to the thread that has the <i>turn</i>, and "on the event loop" means on that thread. The
+ * loop's own thread gives up the turn only while it sleeps. Another may then {@linkplain #runOrSubmit run a task} in its place.
  */
 public final class EventLoop implements AutoCloseable {
     /** The default minimum length of a pause that is reported to machines. */
@@ -59,6 +63,8 @@ public final class EventLoop implements AutoCloseable {
     private final List<Runnable> closing = new ArrayList<>();
     private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
     private final ConcurrentHashMap<Class<?>, Object> shared = new ConcurrentHashMap<>();
+    private final ReentrantLock turn = new ReentrantLock();
+    private final Consumer<SelectionKey> onReady = this::onReady;
     private final AtomicBoolean asleep = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -173,8 +179,14 @@ public final class EventLoop implements AutoCloseable {
         return open;
     }
 
+    /** Returns whether the loop waits for work, and no thread has the turn. */
+    boolean isAsleep() {
+        return asleep.get() && !turn.isLocked();
+    }
+
+    /** Returns whether the calling thread has the turn. */
     boolean isLoopThread() {
-        return Thread.currentThread() == thread;
+        return turn.isHeldByCurrentThread();
     }
 
     /** Queues a task for the event loop. Returns false if it is closed. Thread-safe. */
@@ -183,8 +195,36 @@ public final class EventLoop implements AutoCloseable {
         inbox.add(task);
         // The loop may have terminated since the first check, and would never run the task.
         if (!open && inbox.remove(task)) return false;
-        if (asleep.compareAndSet(true, false)) selector.wakeup();
+        wake();
         return true;
+    }
+
+    /**
+     * Like {@link #submit}, but if the loop is asleep, the calling thread runs the task and writes what that sends. This takes less
+     * time than waking a thread. A loop that is awake is left to do it, since it can batch the writes.
+     *
+     * <p>An interrupt does no harm, because it closes only channels that block. A virtual thread never takes the turn, because
+     * it could lose its carrier meanwhile, and get none for as long as the application's virtual threads compute.
+     */
+    boolean runOrSubmit(Runnable task) {
+        if (!isAsleep() || Thread.currentThread().isVirtual() || !turn.tryLock()) return submit(task);
+        boolean maySleepOn = false;
+        try {
+            // Earlier tasks come first. And if a deadline has passed, the loop must find out whether it was paused.
+            if (!open || !inbox.isEmpty() || System.nanoTime() >= wakeNanos) return submit(task);
+            task.run();
+            writeBatches();
+            maySleepOn = !hasWork() && deadlines.nextDeadlineNanos() >= wakeNanos;
+            return true;
+        } finally {
+            turn.unlock();
+            if (!maySleepOn) wake();
+        }
+    }
+
+    /** Ends the loop's sleep. A selector also needs this to notice that a key has changed. Thread-safe. */
+    void wake() {
+        if (asleep.compareAndSet(true, false)) selector.wakeup();
     }
 
     void remove(SocketDriver driver) {
@@ -220,7 +260,9 @@ public final class EventLoop implements AutoCloseable {
     }
 
     SelectionKey register(SelectableChannel channel, int operations, LoopHandler target) throws IOException {
-        return channel.register(selector, operations, new Attachment(target));
+        SelectionKey key = channel.register(selector, operations, new Attachment(target));
+        wake();
+        return key;
     }
 
     /** Notes that a socket still has unread data after its batch. */
@@ -234,6 +276,7 @@ public final class EventLoop implements AutoCloseable {
     }
 
     private void run() {
+        turn.lock();
         passStartNanos = System.nanoTime();
         try {
             while (open) pass();
@@ -260,6 +303,10 @@ public final class EventLoop implements AutoCloseable {
             passesWithoutTicks = 0;
             tick();
         }
+        writeBatches();
+    }
+
+    private void writeBatches() {
         for (Connection connection; (connection = unwritten.poll()) != null; ) connection.writeBatch();
         runDeferred(); // what the writes have to report, which would otherwise take another select
     }
@@ -275,8 +322,8 @@ public final class EventLoop implements AutoCloseable {
         enteredNanos = System.nanoTime();
         if (isBusy) poll();
         if (!woken) sleep();
-        if (!woken) onWoken();
         isBusy = wokenNanos - enteredNanos < BUSY_NANOS;
+        if (isBusy) AdaptiveYield.allowUntil(wokenNanos + BUSY_NANOS);
         detectPauses();
         reportClosed();
     }
@@ -284,7 +331,7 @@ public final class EventLoop implements AutoCloseable {
     /** Looks for work for a moment without sleeping, which saves this thread's wakeup and a system call of the other's. */
     private void poll() throws IOException {
         while (!woken && waitMillis() != 0 && System.nanoTime() - enteredNanos < POLL_NANOS && AdaptiveYield.once())
-            if (inbox.isEmpty()) selector.selectNow(this::onReady);
+            if (inbox.isEmpty()) selector.selectNow(onReady);
     }
 
     private void sleep() throws IOException {
@@ -293,9 +340,15 @@ public final class EventLoop implements AutoCloseable {
             asleep.set(true); // before the inbox is checked again, so that a concurrent submit wakes the selector
             waitMillis = waitMillis();
         }
-        if (waitMillis == 0) selector.selectNow(this::onReady);
-        else if (waitMillis < 0) selector.select(this::onReady);
-        else selector.select(this::onReady, waitMillis);
+        try {
+            if (waitMillis == 0) selector.selectNow(onReady);
+            else {
+                turn.unlock();
+                selector.select(onReady, Math.max(0, waitMillis));
+            }
+        } finally {
+            if (!woken) onWoken();
+        }
     }
 
     private void reportClosed() {
@@ -306,18 +359,25 @@ public final class EventLoop implements AutoCloseable {
     /** Returns the select timeout: zero for a non-blocking select, negative for none. */
     private long waitMillis() {
         if (!open) return 0; // polling may have consumed the wakeup of close()
-
-        if (!ready.isEmpty() || !deferred.isEmpty() || !unwritten.isEmpty() || !closing.isEmpty() || !inbox.isEmpty())
-            return 0;
+        if (hasWork()) return 0;
         if (wakeNanos == Long.MAX_VALUE) return -1;
         long nanos = wakeNanos - enteredNanos;
         return nanos <= 0 ? 0 : (nanos + 999_999) / 1_000_000; // rounded up, or the loop would spin before a deadline
     }
 
+    private boolean hasWork() {
+        return !ready.isEmpty()
+                || !deferred.isEmpty()
+                || !unwritten.isEmpty()
+                || !closing.isEmpty()
+                || !inbox.isEmpty();
+    }
+
     private void onWoken() {
+        asleep.set(false); // no wakeups are needed from here on, and no other thread takes the turn
+        if (!isLoopThread()) turn.lock();
         woken = true;
         wokenNanos = System.nanoTime();
-        asleep.set(false); // no wakeups are needed from here on
     }
 
     // Only queues the key: reading from a thousand sockets here would delay timers too long.
@@ -344,6 +404,7 @@ public final class EventLoop implements AutoCloseable {
 
     /** Runs the tasks that were submitted so far, until the deadline. A thread that keeps submitting must not starve the sockets. */
     private void runTasks(long untilNanos) {
+        if (inbox.isEmpty()) return;
         int count = inbox.size();
         for (Runnable task; count-- > 0 && System.nanoTime() < untilNanos && (task = inbox.poll()) != null; )
             task.run();

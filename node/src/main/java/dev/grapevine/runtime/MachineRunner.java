@@ -161,7 +161,7 @@ final class MachineRunner implements LoopHandler {
             heldBack.add(input);
             return;
         }
-        if (!(input instanceof Input.CommandReceived)) runFirst();
+        if (!(input instanceof Input.CommandReceived) && !first.isEmpty()) runFirst();
         long now = System.nanoTime();
         reportPauses(now);
         readWallClock(now);

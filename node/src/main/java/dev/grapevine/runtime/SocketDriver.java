@@ -125,17 +125,6 @@ public final class SocketDriver implements Driver {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // the stage completes the result
-    public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
-        CompletableFuture<T> adopted = new TracedFuture<>(contexts);
-        external.whenComplete((result, error) -> {
-            if (error == null) adopted.complete(result);
-            else adopted.completeExceptionally(error);
-        });
-        return adopted;
-    }
-
-    @Override
     public long count(Counter counter) {
         return counters.get(counter);
     }
@@ -151,14 +140,25 @@ public final class SocketDriver implements Driver {
     @Override
     public <T> CompletableFuture<T> command(Command command, Function<Object, T> conversion) {
         CompletableFuture<T> result = promise();
-        command(command, result, outcome -> convert(outcome, conversion, result));
+        Consumer<Object> onDone = outcome -> completeLater(result, () -> convert(outcome, conversion, result));
+        if (!submit(() -> runner.command(command, onDone))) convert(rejection(), conversion, result);
         return result;
     }
 
     @Override
     public void command(Command command, CompletableFuture<?> promise, Consumer<Object> completion) {
         Consumer<Object> onDone = outcome -> completeLater(promise, () -> completion.accept(outcome));
-        if (!submit(() -> runner.command(command, onDone))) completion.accept(rejection());
+        boolean isAccepted = reserve()
+                && loop.runOrSubmit(() -> {
+                    queuedCommands.decrementAndGet();
+                    runner.command(command, onDone);
+                });
+        if (!isAccepted) completion.accept(rejection());
+    }
+
+    @Override
+    public void send(Command command) {
+        loop.runOrSubmit(() -> runner.command(command, null));
     }
 
     /** Waits for the result of a command, and throws its failure unwrapped. */
@@ -227,17 +227,21 @@ public final class SocketDriver implements Driver {
         return !closed.isDone() && loop.isOpen();
     }
 
-    private boolean submit(Runnable task) {
+    /** Takes a place in the command queue, if there is one. */
+    private boolean reserve() {
         if (!isOpen()) return false;
-        if (queuedCommands.incrementAndGet() > settings.maxQueuedCommands) {
-            queuedCommands.decrementAndGet();
-            counters.addFromAnyThread(Counter.COMMANDS_REJECTED, 1);
-            return false;
-        }
-        return loop.submit(() -> {
-            queuedCommands.decrementAndGet();
-            task.run();
-        });
+        if (queuedCommands.incrementAndGet() <= settings.maxQueuedCommands) return true;
+        queuedCommands.decrementAndGet();
+        counters.addFromAnyThread(Counter.COMMANDS_REJECTED, 1);
+        return false;
+    }
+
+    private boolean submit(Runnable task) {
+        return reserve()
+                && loop.submit(() -> {
+                    queuedCommands.decrementAndGet();
+                    task.run();
+                });
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Input;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
@@ -64,11 +65,12 @@ final class UdpSocket implements LoopHandler {
             return;
         }
         try {
-            if (channel.send(packet, runner.loop.addresses.of(to)) == 0 && sizeBytes > 0) {
+            if (channel.send(runner.loop.outgoing.clear().put(packet).flip(), runner.loop.addresses.of(to)) == 0
+                    && sizeBytes > 0) {
                 counters.add(Counter.DROPPED_BUFFER_FULL, 1);
                 return;
             }
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IOException | IllegalArgumentException | BufferOverflowException e) {
             // Port zero, wrong address family, no route, or too large. The protocol treats it as packet loss.
             counters.add(Counter.DROPPED_SEND_FAILED, 1);
             return;

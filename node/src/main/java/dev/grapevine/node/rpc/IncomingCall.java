@@ -104,7 +104,10 @@ final class IncomingCall {
 
     /** Tells the sender why the handler was not called. */
     void reject(RpcStatus status) {
-        send(status, status == RpcStatus.NOT_OWNER ? received.key().getBytes(StandardCharsets.UTF_8) : new byte[0]);
+        byte[] payload = status == RpcStatus.NOT_OWNER ? received.key().getBytes(StandardCharsets.UTF_8) : new byte[0];
+        // Unlike send, this never runs the machine here, where the scheduler may hold its lock.
+        driver.submit(() -> new RpcCommand.Respond(received, status, payload), outcome -> {});
+        ended.complete(status);
     }
 
     void fail(Throwable error) {
@@ -121,7 +124,7 @@ final class IncomingCall {
     // The command queue's limit does not apply, since there is one response for each request that the event loop has
     // read.
     private void send(RpcStatus status, byte[] payload) {
-        driver.submit(() -> new RpcCommand.Respond(received, status, payload), outcome -> {});
+        driver.send(new RpcCommand.Respond(received, status, payload));
         ended.complete(status);
     }
 
