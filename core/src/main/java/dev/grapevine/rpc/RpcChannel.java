@@ -71,6 +71,7 @@ final class RpcChannel {
     private static final long RELIABLE_WINDOW_BYTES = 1 << 20;
     private static final long BEST_EFFORT_WINDOW_BYTES = 32 << 10;
     private static final int BUSY_FRAMES = 32; // within MIN_FALLBACK_NANOS
+    private static final long BUSY_UNTIL_PAUSE_NANOS = 2_000_000_000; // the connection outlasts such a pause
     private static final long MAX_EARLY_BYTES = 2 * BEST_EFFORT_WINDOW_BYTES; // a window with its headers
 
     private static final long ACK_DELAY_NANOS = 20_000_000;
@@ -106,6 +107,7 @@ final class RpcChannel {
     private boolean isPeerReliable;
     private long fallbackNanos; // how long frames go reliably after a loss; doubles until a best-effort one is acked
     private long fallbackUntilNanos;
+    private long busyUntilNanos;
     private long countedSequence; // the rate of frames is measured from this one and this time
     private long countedNanos;
     private long ackDueNanos = Long.MAX_VALUE; // deadline of the delayed ack, unless a frame piggybacks it first
@@ -164,7 +166,7 @@ final class RpcChannel {
         long now = context.nowNanos();
         if (lastSequence - countedSequence >= BUSY_FRAMES) preferReliableIfBusy(context);
         if (unacked.isEmpty()) {
-            isReliable = now < fallbackUntilNanos;
+            isReliable = now < fallbackUntilNanos || now < busyUntilNanos;
 
         } else if (!isReliable && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
             fallbackNanos =
@@ -191,6 +193,7 @@ final class RpcChannel {
                     unacked.isEmpty() || unacked.getLast().sequence + 1 == next.sequence,
                     "frames are sent in order and without gaps");
             unacked.add(unsent.remove());
+            if (now < busyUntilNanos) busyUntilNanos = now + BUSY_UNTIL_PAUSE_NANOS;
             next.sent = true;
             next.sentNanos = now;
             inFlightBytes += next.bytes;
@@ -204,15 +207,19 @@ final class RpcChannel {
         long due = ackDueNanos;
         if (!unsent.isEmpty() && backoffUntilNanos > now) due = Math.min(due, backoffUntilNanos);
         if (!isReliable && !unacked.isEmpty()) due = Math.min(due, unacked.element().sentNanos + ACK_TIMEOUT_NANOS);
-        // An early alarm is cheaper than rescheduling for every frame.
-        if (due < alarm.atNanos() || alarm.atNanos() <= now) timers.set(alarm, due);
+        timers.set(
+                alarm,
+                due); // also if it is later: an alarm for an ack that was piggybacked would wake the node in vain
     }
 
-    /** A stream is worth its handshake for a busy channel, because frames then share system calls. */
+    /**
+     * A stream is worth its handshake for a busy channel, because frames then share system calls. They stay on it when the rate
+     * falls, until they pause or the stream fails: going back would save nothing, and run code that the JIT has not compiled.
+     */
     private void preferReliableIfBusy(ProtocolContext context) {
         long now = context.nowNanos();
         if (now - countedNanos < MIN_FALLBACK_NANOS && context.batchesReliable()) {
-            fallbackUntilNanos = Math.max(fallbackUntilNanos, now + MIN_FALLBACK_NANOS);
+            busyUntilNanos = now + BUSY_UNTIL_PAUSE_NANOS;
             if (!isReliable) retransmitReliably();
         }
         countedSequence = lastSequence;
@@ -250,6 +257,7 @@ final class RpcChannel {
      * @param retry whether to retry with backoff, or only after {@link #resume}
      */
     void onSendFailed(boolean retry, long nowNanos) {
+        busyUntilNanos = 0;
         if (!isReliable || unsent.isEmpty() && unacked.isEmpty()) return;
         retransmitReliably();
         long backoffNanos = Backoff.delay(MIN_BACKOFF_NANOS, failures++, MAX_BACKOFF_NANOS);

@@ -241,4 +241,22 @@ class RpcOverloadTest {
         assertThat(tcpBytes.getAsLong()).isGreaterThan(before + 10_000);
         assertThat(outcomes).containsOnlyKeys("OK");
     }
+
+    @Test
+    void aChannelThatWasBusyStaysOnTcpUntilItPauses() {
+        method(2).onRequest(request -> request.respond(""));
+        LongSupplier tcpBytes = () -> cluster.node(0).metrics().getOrDefault("tcp_bytes_out", 0L);
+        for (int i = 0; i < 100; i++) plain(0).join();
+        cluster.runFor(Duration.ofSeconds(1));
+        for (int i = 0; i < 5; i++) {
+            long before = tcpBytes.getAsLong();
+            plain(0).join();
+            assertThat(tcpBytes.getAsLong()).isGreaterThan(before);
+            cluster.runFor(Duration.ofSeconds(1));
+        }
+        cluster.runFor(Duration.ofSeconds(2));
+        long before = tcpBytes.getAsLong();
+        plain(0).join();
+        assertThat(tcpBytes.getAsLong()).isEqualTo(before);
+    }
 }
