@@ -42,7 +42,7 @@ public record SpanningTree<T>(Function<T, String> nameOf, ToIntFunction<T> zoneO
 
     /** Divides the members below a parent into branches, each of which begins with its child. They keep their order within a zone. */
     public List<List<T>> branches(int parentZone, List<T> members) {
-        if (members.stream().allMatch(member -> zoneOf.applyAsInt(member) == parentZone)) return split(members);
+        if (areAllIn(parentZone, members)) return split(members);
         SortedMap<Long, List<T>> zones = new TreeMap<>();
         for (T member : members)
             zones.computeIfAbsent(zoneDistance(parentZone, zoneOf.applyAsInt(member)), absent -> new ArrayList<>())
@@ -58,6 +58,11 @@ public record SpanningTree<T>(Function<T, String> nameOf, ToIntFunction<T> zoneO
         }
         if (own != null) branches.addAll(split(own));
         return branches;
+    }
+
+    private boolean areAllIn(int zone, List<T> members) {
+        for (T member : members) if (zoneOf.applyAsInt(member) != zone) return false;
+        return true;
     }
 
     /** Returns the links of a member in the tree of {@code members}, whose first is the root. It has none if it is not among them. */

@@ -265,7 +265,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             return;
         }
         RpcChannel channel = channels.get(request.sender());
-        if (channel == null || !channel.peerSession.equals(session)) return; // the caller is gone
+        if (channel == null || channel.peerSession.compareTo(session) != 0) return; // the caller is gone
         // Twice the limit, so that queued requests leave room for responses.
         Body.Response body = new Body.Response(request.id(), status, payload);
         if (payload.length > 0 && !hasRoom(channel, payload.length, 2 * capacityBytes)) {

@@ -177,6 +177,7 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Packet, TreeBroadcas
         Member self = context.self();
         long start = MemberHashes.hash(self.name());
         List<Member> arc = context.livePeersInArc(start, message.subtree().length());
+        if (arc.isEmpty()) return 0; // most members are leaves
         var branches = new Broadcast(context.limits().get(Limit.TREE_FANOUT), salt(message))
                 .branches(self, start, message.subtree(), arc);
         for (Broadcast.Branch branch : branches) {

@@ -17,7 +17,7 @@ final class ChangePublisher {
     }
 
     void publish() {
-        context.store.siblingLimit.dropped.forEach(context::publish);
+        for (StateEvent dropped : context.store.siblingLimit.dropped) context.publish(dropped);
         context.store.siblingLimit.dropped.clear();
         List<Changed> changes = context.store.visible.changes;
         if (changes.isEmpty() && heldBack.isEmpty()) return;
@@ -33,6 +33,7 @@ final class ChangePublisher {
             }
         }
         changes.clear();
+        if (heldBack.isEmpty()) return;
         heldBack.forEach((origin, waiting) -> {
             long complete = context.store.logs.of(origin).complete;
             while (!waiting.isEmpty() && waiting.firstKey() <= complete)

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The peers that pull this node's own writes, each in a named state, as in etcd's {@code tracker}. New writes wait while one
@@ -36,7 +37,21 @@ final class Followers {
         CATCH_UP
     }
 
-    private record Key(Address peer, long origin) {}
+    private record Key(Address peer, long origin) {
+        @Override
+        public boolean equals(
+                @Nullable
+                        Object
+                                other) { // hot path: the generated methods are slow until their callers are fully
+                                         // JIT-compiled
+            return other instanceof Key key && origin == key.origin && peer.equals(key.peer);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * peer.hashCode() + Long.hashCode(origin);
+        }
+    }
 
     private static final class Follower {
         final long origin;

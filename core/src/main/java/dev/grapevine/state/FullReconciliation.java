@@ -429,6 +429,7 @@ final class FullReconciliation {
 
     /** Sends what the peers and the budget allow, in steps. Sessions take turns. */
     void respond() {
+        if (responderSessions.isEmpty()) return;
         responderSessions.values().removeIf(this::hasExpired);
         if (responderSessions.isEmpty()) return;
         int messages = 0;

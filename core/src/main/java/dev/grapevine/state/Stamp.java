@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
 import dev.grapevine.wire.Fields;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What every message says about its sender's history. It has the lower half of each id, which is enough to recognize it.
@@ -28,5 +29,23 @@ record Stamp(long cluster, int horizon, int newest, boolean isResumed) {
         long id = f.i64(cluster);
         f.check(id > 0);
         return new Stamp(id, (int) id, (int) id, false);
+    }
+
+    @Override
+    public boolean equals(
+            @Nullable
+                    Object
+                            other) { // hot path: the generated methods are slow until their callers are fully
+                                     // JIT-compiled
+        return other instanceof Stamp stamp
+                && cluster == stamp.cluster
+                && horizon == stamp.horizon
+                && newest == stamp.newest
+                && isResumed == stamp.isResumed;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * horizon + newest;
     }
 }

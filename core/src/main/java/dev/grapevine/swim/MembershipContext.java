@@ -10,7 +10,6 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Message.Update;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -181,12 +180,13 @@ final class MembershipContext {
     /** Returns the live peers at the {@code length} positions after {@code start} on the ring of name hashes, in that order. */
     List<Member> livePeersInArc(long start, long length) {
         if (length == 0) return List.of();
-        return Arrays.stream(table.rowsInRange(start + 1, start + length))
-                .filter(row -> row != self.row && table.member(row).isLive())
-                .boxed()
-                .sorted((a, b) -> Long.compareUnsigned(table.hash(a) - start, table.hash(b) - start))
-                .map(table::member)
-                .toList();
+        List<Integer> rows = new ArrayList<>();
+        for (int row : table.rowsInRange(start + 1, start + length))
+            if (row != self.row && table.member(row).isLive()) rows.add(row);
+        if (rows.size() > 1) rows.sort((a, b) -> Long.compareUnsigned(table.hash(a) - start, table.hash(b) - start));
+        List<Member> peers = new ArrayList<>(rows.size());
+        for (int row : rows) peers.add(table.member(row));
+        return peers;
     }
 
     /** Runs one gossip round: sends queued updates to random members. */

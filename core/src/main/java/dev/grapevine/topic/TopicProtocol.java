@@ -282,8 +282,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                 continue;
             }
             switch (due) {
-                case Task.FLUSH_ACKS -> acks.flush();
-                case Task.FLUSH_LAZY -> sender.flushLazy();
+                case Task task -> run(task);
                 case Timer.Retry(Address peer) -> sender.retry(peer);
                 case Timer.Probe(long publisher) -> {
                     PublisherLog log = context.logs.get(publisher);
@@ -291,8 +290,6 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                     flow.probe(log);
                     acks.updateParent(log);
                 }
-                case Task.REPORT_TRANSIT -> sender.reportTransit();
-                case Task.FLUSH_INTERESTS -> interests.flush();
                 case Timer.Attribute(TopicSequences sequences) -> sequences.reportRemainder();
                 case Timer.Backfill(long publisher) -> {
                     PublisherLog log = context.logs.get(publisher);
@@ -302,19 +299,30 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                 }
                 case Timer.Remind remind -> gapRepair.remind(remind);
                 case BatchId missing -> gapRepair.onMissingTimeout(missing);
-                case Task.SWEEP -> {
-                    store.sweep();
-                    tree.sweep();
-                    publishQueue.sweep();
-                }
-                case Task.DRAIN -> {}
-                case Task.CHECK_CHILDREN -> fallback.check();
-                case Task.COMPARE -> {
-                    if (!gapRepair.isActive()) continue;
-                    for (Address peer : context.node().samplePeers(1))
-                        gapRepair.compare(context.node().preferOwnZone(peer));
-                    context.timers.set(Task.COMPARE, context.nowNanos + context.settings.settleNanos());
-                }
+            }
+        }
+    }
+
+    // A switch of its own: one that mixes constants and patterns stalls the event loop for tens of milliseconds when it
+    // is linked.
+    private void run(Task task) {
+        switch (task) {
+            case FLUSH_ACKS -> acks.flush();
+            case FLUSH_LAZY -> sender.flushLazy();
+            case REPORT_TRANSIT -> sender.reportTransit();
+            case FLUSH_INTERESTS -> interests.flush();
+            case SWEEP -> {
+                store.sweep();
+                tree.sweep();
+                publishQueue.sweep();
+            }
+            case DRAIN -> {}
+            case CHECK_CHILDREN -> fallback.check();
+            case COMPARE -> {
+                if (!gapRepair.isActive()) return;
+                for (Address peer : context.node().samplePeers(1))
+                    gapRepair.compare(context.node().preferOwnZone(peer));
+                context.timers.set(Task.COMPARE, context.nowNanos + context.settings.settleNanos());
             }
         }
     }

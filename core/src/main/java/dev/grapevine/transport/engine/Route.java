@@ -1,6 +1,7 @@
 package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,5 +48,22 @@ record Route(Kind kind, long stream, @Nullable Address relay) {
     /** Returns this route without the tie to one connection. */
     Route anyStream() {
         return isTcp() ? TCP : this;
+    }
+
+    @Override
+    public boolean equals(
+            @Nullable
+                    Object
+                            other) { // hot path: the generated methods are slow until their callers are fully
+                                     // JIT-compiled
+        return other instanceof Route route
+                && kind == route.kind
+                && stream == route.stream
+                && Objects.equals(relay, route.relay);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(kind, stream, relay);
     }
 }

@@ -154,13 +154,13 @@ public final class MachineHealth {
     }
 
     /** Called on the event loop after every input. */
-    @SuppressWarnings("ReferenceEquality") // only saves volatile writes
+    @SuppressWarnings("ReferenceEquality") // saves volatile writes, and compares a constant
     public void afterInput() {
         Membership membership = machine.membership();
         Member holder = membership.conflictingMember();
         Reason reason = holder == null ? disconnected(membership) : null;
         // The tracker takes a node without other members for the whole cluster.
-        long asOfNanos = HealthReasons.CUT_OFF_FROM_SEEDS.equals(reason) && !membership.hasPartialView()
+        long asOfNanos = reason == HealthReasons.CUT_OFF_FROM_SEEDS && !membership.hasPartialView()
                 ? Math.min(currentAsOfNanos, machine.nowNanos())
                 : staleness.currentAsOfNanos();
         if (membership.self() != self) self = membership.self();

@@ -1,6 +1,7 @@
 package dev.grapevine.node.rpc;
 
 import dev.grapevine.rpc.FairShare;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory of the RPC requests in one direction, fairly among the pairs of a member and a handler. The machine
@@ -9,7 +10,21 @@ import dev.grapevine.rpc.FairShare;
  */
 final class RequestBudget {
 
-    private record Owner(String member, String handler) {}
+    private record Owner(String member, String handler) {
+        @Override
+        public boolean equals(
+                @Nullable
+                        Object
+                                other) { // hot path: the generated methods are slow until their callers are fully
+                                         // JIT-compiled
+            return other instanceof Owner owner && member.equals(owner.member) && handler.equals(owner.handler);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * member.hashCode() + handler.hashCode();
+        }
+    }
 
     private final FairShare<Owner> shares = new FairShare<>();
     private final long capacityBytes;
