@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 final class AdaptiveYield {
     private static final int MAX_YIELDS = 8;
     private static final long SLOW_NANOS = 1_000_000;
-    private static final int BACKOFF_FACTOR = 10; // so that slow yields take a tenth of the time at most
-    private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
+    private static final int BACKOFF_FACTOR = 10; // so that slow yields take little of the time
+    private static final long MAX_BACKOFF_NANOS = 200_000_000; // so that yields resume soon when a core is free again
 
     private static volatile long allowedUntilNanos = System.nanoTime();
     private static volatile long backoffUntilNanos = System.nanoTime();
