@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * The calls that wait for writes to reach the disk. The event loop passes each to the log's thread once it has applied the writes,
  * and that thread wakes the caller. They share one timer, because setting a timer wakes yet another thread. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // each stage ends a flush
 public final class Flushes {
     private final Replica replica;
     private final Driver driver;

@@ -177,13 +177,11 @@ public final class WriteBuffer {
      *
      * @param action gets null, or the error for which accepted writes were not applied
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // the action reports the outcome
     void whenApplied(Consumer<@Nullable Throwable> action) {
         if (data.bytes + control.bytes == 0) whenAcceptedAreApplied(action);
         else afterWaitingWrites().thenRun(() -> whenAcceptedAreApplied(action));
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the action reports the outcome
     private void whenAcceptedAreApplied(Consumer<@Nullable Throwable> action) {
         List<AcceptedWrites> batches = unapplied;
         if (batches.isEmpty()) action.accept(null);
