@@ -207,9 +207,8 @@ final class RpcChannel {
         long due = ackDueNanos;
         if (!unsent.isEmpty() && backoffUntilNanos > now) due = Math.min(due, backoffUntilNanos);
         if (!isReliable && !unacked.isEmpty()) due = Math.min(due, unacked.element().sentNanos + ACK_TIMEOUT_NANOS);
-        timers.set(
-                alarm,
-                due); // also if it is later: an alarm for an ack that was piggybacked would wake the node in vain
+        // Also if it is later: the alarm for an ack that was piggybacked would wake the node for nothing.
+        timers.set(alarm, due);
     }
 
     /**

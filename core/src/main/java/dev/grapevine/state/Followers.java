@@ -38,12 +38,9 @@ final class Followers {
     }
 
     private record Key(Address peer, long origin) {
+        // Hot path: the generated methods are slow until their callers are fully JIT-compiled.
         @Override
-        public boolean equals(
-                @Nullable
-                        Object
-                                other) { // hot path: the generated methods are slow until their callers are fully
-                                         // JIT-compiled
+        public boolean equals(@Nullable Object other) {
             return other instanceof Key key && origin == key.origin && peer.equals(key.peer);
         }
 

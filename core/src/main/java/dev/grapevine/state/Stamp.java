@@ -31,12 +31,9 @@ record Stamp(long cluster, int horizon, int newest, boolean isResumed) {
         return new Stamp(id, (int) id, (int) id, false);
     }
 
+    // Hot path: the generated methods are slow until their callers are fully JIT-compiled.
     @Override
-    public boolean equals(
-            @Nullable
-                    Object
-                            other) { // hot path: the generated methods are slow until their callers are fully
-                                     // JIT-compiled
+    public boolean equals(@Nullable Object other) {
         return other instanceof Stamp stamp
                 && cluster == stamp.cluster
                 && horizon == stamp.horizon

@@ -50,12 +50,9 @@ record Route(Kind kind, long stream, @Nullable Address relay) {
         return isTcp() ? TCP : this;
     }
 
+    // Hot path: the generated methods are slow until their callers are fully JIT-compiled.
     @Override
-    public boolean equals(
-            @Nullable
-                    Object
-                            other) { // hot path: the generated methods are slow until their callers are fully
-                                     // JIT-compiled
+    public boolean equals(@Nullable Object other) {
         return other instanceof Route route
                 && kind == route.kind
                 && stream == route.stream

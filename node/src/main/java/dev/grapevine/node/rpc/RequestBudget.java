@@ -11,12 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class RequestBudget {
 
     private record Owner(String member, String handler) {
+        // Hot path: the generated methods are slow until their callers are fully JIT-compiled.
         @Override
-        public boolean equals(
-                @Nullable
-                        Object
-                                other) { // hot path: the generated methods are slow until their callers are fully
-                                         // JIT-compiled
+        public boolean equals(@Nullable Object other) {
             return other instanceof Owner owner && member.equals(owner.member) && handler.equals(owner.handler);
         }
 
