@@ -179,7 +179,8 @@ public final class SettingTable {
 
     public static final Setting<Long> HEAP_BYTES = row(atLeast("heap-bytes", 1, """
             The heap that the node's queues and buffers are sized for. Each listener's queue holds a sixteenth of it, \
-            between 4 and 64 MiB. Set it if several nodes share a JVM. The default is the JVM's maximum heap, and 1 GiB in \
+            between 4 and 64 MiB, and decoded values take up to an eighth. \
+            Set it if several nodes share a JVM. The default is the JVM's maximum heap, and 1 GiB in \
             the testkit."""));
 
     public static final Setting<Long> TOPIC_BUFFER_BYTES =
