@@ -9,7 +9,7 @@ groups:
           grapevine_unhealthy > 0
           or max_over_time(grapevine_unhealthy{reason=~"messages_lost|state_set_aside|decoding_failed|listener_stalled|operation_failing"}[2m]) > 0
           or label_replace(label_replace(
-            min without (name) (grapevine_job_since_failure_seconds) < 300,
+            min without (name) (grapevine_job_since_failure_seconds) < 240,
             "feature", "coordination", "", ""), "reason", "job_failing", "", "")
 
       - alert: GrapevineNodeUnhealthy
@@ -126,8 +126,8 @@ groups:
 
       - alert: GrapevineLockedWorkFailed
         expr: >
-          increase(grapevine_lock_work_failures_total[5m]) > 0
-          or (grapevine_lock_work_failures_total unless grapevine_lock_work_failures_total offset 5m)
+          increase(grapevine_lock_work_failures_total[4m]) > 0
+          or (grapevine_lock_work_failures_total unless grapevine_lock_work_failures_total offset 4m)
         labels: {severity: warning}
         annotations:
           summary: "work under a lock has failed on {{ $labels.node }}, and no caller was told"

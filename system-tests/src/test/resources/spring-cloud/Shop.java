@@ -60,8 +60,13 @@ public class Shop {
         RpcMethod<String, String> quote = node.rpc().method("quote", Codec.STRING, Codec.STRING);
         Cache prices = caches.getCache("prices");
 
-        Coordination.open(node, "shop", RingOptions.exclusive(3)).jobs().schedule("audit", Schedule.fixedRate(Duration.ofSeconds(1)), run -> {
+        Coordination group = Coordination.open(node, "shop", RingOptions.exclusive(3));
+        group.jobs().schedule("audit", Schedule.fixedRate(Duration.ofSeconds(1)), run -> {
             if (carts.get("corrupt").isPresent()) throw new IllegalStateException("a cart is corrupt");
+            if (carts.get("unpayable").isPresent())
+                group.lock("payments").withLock(Duration.ofSeconds(1), lease -> {
+                    throw new IllegalStateException("a cart cannot be paid");
+                });
         });
         carts.onChange(change -> callBackend("listener"));
         orders.onMessage(order -> callBackend("subscriber"));
@@ -141,6 +146,11 @@ public class Shop {
     @PostMapping("/bugs/corrupt-cart")
     public void corruptCart() {
         carts.put("corrupt", "");
+    }
+
+    @PostMapping("/bugs/unpayable-cart")
+    public void addUnpayableCart() {
+        carts.put("unpayable", "");
     }
 
     @PostMapping("/bugs/services")

@@ -35,13 +35,35 @@ public interface Codec<T> {
     };
 
     /** The bytes themselves. */
-    Codec<byte[]> BYTES = of(bytes -> bytes, bytes -> bytes);
+    Codec<byte[]> BYTES = new Codec<>() {
+        @Override
+        public byte[] encode(byte[] value) {
+            return value;
+        }
+
+        @Override
+        public byte[] decode(byte[] bytes) {
+            return bytes;
+        }
+    };
 
     /** Decimal digits in ASCII, so that the value can also be read and written as a string or as JSON. */
-    Codec<Long> LONG = Codec.<Long>of(
-                    value -> value.toString().getBytes(StandardCharsets.US_ASCII),
-                    bytes -> Long.valueOf(new String(bytes, StandardCharsets.US_ASCII)))
-            .immutable();
+    Codec<Long> LONG = new Codec<>() {
+        @Override
+        public byte[] encode(Long value) {
+            return value.toString().getBytes(StandardCharsets.US_ASCII);
+        }
+
+        @Override
+        public Long decode(byte[] bytes) {
+            return Long.valueOf(new String(bytes, StandardCharsets.US_ASCII));
+        }
+
+        @Override
+        public boolean isImmutable() {
+            return true;
+        }
+    };
 
     /** Returns the bytes of a value. The node copies what it keeps of them. */
     byte[] encode(T value) throws IOException;

@@ -23,7 +23,11 @@ final class PrometheusServer implements AutoCloseable {
         address = "127.0.0.1:" + port;
         Files.writeString(
                 folder.resolve("alerts.yaml"),
-                Files.readString(RULES).replaceAll("for: \\w+", "for: 4s").replace("[2m]", "[10s]"));
+                Files.readString(RULES)
+                        .replaceAll("for: \\w+", "for: 4s")
+                        .replace("[2m]", "[10s]")
+                        .replace("4m", "10s")
+                        .replace("< 240", "< 10"));
         Files.writeString(folder.resolve("prometheus.yml"), """
     global: {scrape_interval: 3s, evaluation_interval: 1s}
     rule_files: [alerts.yaml]

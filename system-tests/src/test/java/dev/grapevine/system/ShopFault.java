@@ -22,6 +22,7 @@ record ShopFault(String name, Action inject, Action repair, List<String> alerts)
             bug("leaked-services", 2, "services", "GrapevineServiceUnhealthy service_not_registered"),
             bug("failing-check", 3, "failing-check", "GrapevineServiceDown"),
             bug("failing-job", 1, "corrupt-cart", "GrapevineCoordinationUnhealthy job_failing"),
+            bug("abandoned-work", 1, "unpayable-cart", "GrapevineLockedWorkFailed"),
             missing("no-peers-file", "shop-1/peers", "GrapevineSeedsUnhealthy seeds_failing"),
             missing("no-denylist", "shop-3/denylist", "GrapevineCertificateUnhealthy tls_reload_failed"),
             missing("no-arbiter", "arbiter", "GrapevineArbiterUnhealthy arbiter_failing"),

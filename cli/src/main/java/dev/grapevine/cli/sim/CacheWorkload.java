@@ -1,8 +1,8 @@
 package dev.grapevine.cli.sim;
 
-import dev.grapevine.testkit.history.Disturbance.Cause;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.grapevine.caffeine.ClusterCache;
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
@@ -45,8 +45,8 @@ final class CacheWorkload implements Workload {
     /** Nobody knows of a process with a wrong key. One that has ended behind a partition is taken for dead at first. */
     private static boolean mayBeUnheard(History history, Event<Updated> update, double at) {
         Instance writer = update.instance();
-        if (history.disturbances(0, writer.startedAt(), Cause.CREDENTIALS).stream().anyMatch(fault -> fault.hits(writer)))
-            return true;
+        if (history.disturbances(0, writer.startedAt(), Cause.CREDENTIALS).stream()
+                .anyMatch(fault -> fault.hits(writer))) return true;
         return !writer.isRunning()
                 && at < writer.endedAt() + EXPIRY_AFTER_SILENCE
                 && history.had(update.at(), update.at(), Cause.PARTITION, Cause.NETWORK)

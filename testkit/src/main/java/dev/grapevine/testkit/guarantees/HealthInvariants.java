@@ -202,7 +202,9 @@ final class HealthInvariants {
                     || mayHaveStopped(history, report.at() - History.SETTLING);
         if (reason.kind() == Kind.DEFINITIONS_DIFFER) return RateLimitWorkload.mayDiffer(history, report.at());
         // Members that have ended in silence may run on, for all that the others know.
-        if (reason.kind() == Kind.QUORUM_LOST || reason.kind() == Kind.CACHE_UNRELIABLE || reason.affected().equals(List.of("replicatedToQuorum")))
+        if (reason.kind() == Kind.QUORUM_LOST
+                || reason.kind() == Kind.CACHE_UNRELIABLE
+                || reason.affected().equals(List.of("replicatedToQuorum")))
             return report.fact().failedMembers() > peers.size();
         List<String> affected = peers.stream()
                 .filter(peer -> hasDefect(history, reason.kind(), report.instance(), peer))
