@@ -32,8 +32,9 @@
     <dependency><groupId>org.jgroups</groupId><artifactId>jgroups</artifactId><version>${jgroups.version}</version></dependency>
     <dependency><groupId>com.hazelcast</groupId><artifactId>hazelcast</artifactId><version>${hazelcast.version}</version></dependency>
     <dependency><groupId>org.infinispan</groupId><artifactId>infinispan-core</artifactId><version>${infinispan.version}</version></dependency>
-    <!-- Without it, javac warns about each annotation of Infinispan's classes. -->
+    <!-- Without these two, javac warns about each annotation of Infinispan's classes. -->
     <dependency><groupId>org.infinispan</groupId><artifactId>infinispan-component-annotations</artifactId><version>${infinispan.version}</version><scope>provided</scope></dependency>
+    <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${error-prone.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.redisson</groupId><artifactId>redisson</artifactId><version>${redisson.version}</version></dependency>
     <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-hazelcast</artifactId><version>${bucket4j.version}</version></dependency>
     <dependency><groupId>io.aeron</groupId><artifactId>aeron-driver</artifactId><version>${aeron.version}</version></dependency>
