@@ -96,7 +96,7 @@ record Configuration(
             return new Entry(
                     process.visitFields(f),
                     f.varint(weight, 0, OpenRing.MAX_WEIGHT),
-                    f.interned(attributes, value -> value.visitFields(f)),
+                    f.interned(attributes, Attributes::visitFields),
                     epoch - f.varint(epoch - since, 0, epoch),
                     epoch - f.varint(epoch - released, 0, epoch));
         }

@@ -35,7 +35,7 @@ record Checkpoint(
     static final String NAMESPACE = "h";
 
     static boolean isKey(StateKey key) {
-        return key.namespace().equals(NAMESPACE);
+        return Namespaces.hasType(key.namespace(), 'h') && key.namespace().length() == 1;
     }
 
     StateKey key() {

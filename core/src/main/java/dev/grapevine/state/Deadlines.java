@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,11 +13,11 @@ final class Deadlines {
     private static final long NEVER = Long.MAX_VALUE;
 
     /** @param turns how often the key has waited for another member to purge it */
-    record Wait(StateKey key, long sinceNanos, int turns) {}
+    record Wait(long rowId, long sinceNanos, int turns) {}
 
     private final DeadlineIndex upcoming = new DeadlineIndex(); // each row by the first deadline of its live values
-    // Keys with an expired value that is not purged yet; oldest first.
-    private final LinkedHashMap<StateKey, Wait> expired = new LinkedHashMap<>();
+    // Rows with an expired value that is not purged yet; oldest first.
+    private final LinkedHashMap<Long, Wait> expired = new LinkedHashMap<>();
     private long wallMillis;
     private long nowNanos;
 
@@ -30,7 +31,7 @@ final class Deadlines {
     }
 
     /** Indexes a change of a visible entry. Returns {@code after} with its expired values marked. */
-    Entry onReplaced(long rowId, StateKey key, Entry before, Entry after) {
+    Entry onReplaced(long rowId, Entry before, Entry after) {
         Entry marked = mark(after, before);
         long oldMillis = nextDeadlineMillis(before);
         long newMillis = nextDeadlineMillis(marked);
@@ -38,21 +39,23 @@ final class Deadlines {
             if (oldMillis != NEVER) upcoming.remove(oldMillis, rowId);
             if (newMillis != NEVER) upcoming.add(newMillis, rowId);
         }
-        if (marked.hasExpiredSibling()) expired.putIfAbsent(key, new Wait(key, nowNanos, 0));
-        else if (before.hasExpiredSibling()) expired.remove(key);
+        if (marked.hasExpiredSibling()) expired.putIfAbsent(rowId, new Wait(rowId, nowNanos, 0));
+        else if (before.hasExpiredSibling()) expired.remove(rowId);
         return marked;
     }
 
     private Entry mark(Entry after, Entry before) {
-        Sibling[] marked = new Sibling[after.siblings().size()];
-        for (int i = 0; i < marked.length; i++) {
-            Sibling sibling = after.siblings().get(i);
-            marked[i] = hasExpired(sibling, before) ? sibling.asExpired() : sibling;
+        List<Sibling> marked = null;
+        for (int i = 0; i < after.siblings().size(); i++) {
+            if (!hasExpired(after.siblings().get(i), before)) continue;
+            if (marked == null) marked = new ArrayList<>(after.siblings());
+            marked.set(i, marked.get(i).asExpired());
         }
-        return new Entry(after.context(), List.of(marked));
+        return marked == null ? after : new Entry(after.context(), List.copyOf(marked));
     }
 
     private static long nextDeadlineMillis(Entry entry) {
+        if (!entry.hasDeadline()) return NEVER;
         long millis = NEVER;
         for (int i = 0; i < entry.siblings().size(); i++) {
             Sibling sibling = entry.siblings().get(i);
@@ -64,6 +67,7 @@ final class Deadlines {
     private boolean hasExpired(Sibling sibling, Entry before) {
         if (!sibling.hasDeadline() || !sibling.isLive()) return false;
         if (sibling.deadlineMillis() <= wallMillis) return true;
+        if (!before.hasExpiredSibling()) return false;
         // A peer's copy has no mark, and after a restart of its owner, node state has another dot too.
         for (Sibling old : before.siblings())
             if (old.isExpired()
@@ -82,8 +86,8 @@ final class Deadlines {
         return upcoming.firstRowId();
     }
 
-    /** Returns the keys with an expired value that is not purged yet. */
-    List<StateKey> expiredKeys() {
+    /** Returns the rows with an expired value that is not purged yet. */
+    List<Long> expiredRowIds() {
         return List.copyOf(expired.keySet());
     }
 
@@ -94,7 +98,7 @@ final class Deadlines {
         return oldest != null && nowNanos - oldest.sinceNanos >= nanos ? oldest : null;
     }
 
-    void waitAgain(StateKey key, int turns) {
-        expired.putLast(key, new Wait(key, nowNanos, turns));
+    void waitAgain(long rowId, int turns) {
+        expired.putLast(rowId, new Wait(rowId, nowNanos, turns));
     }
 }

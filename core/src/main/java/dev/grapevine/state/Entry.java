@@ -1,9 +1,11 @@
 package dev.grapevine.state;
 
+import dev.grapevine.internal.Recordable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,11 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It is a CRDT: merging is commutative, associative and idempotent. Counters, sets, registers and maps are all views
  * over entries and need no other merge.
- *
- * @param context covers every sibling
- * @param siblings ascending by dot
  */
-public record Entry(VersionVector context, List<Sibling> siblings) {
+public final class Entry implements Recordable {
     static final Entry ABSENT = new Entry(VersionVector.EMPTY, List.of());
 
     /**
@@ -29,11 +28,68 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         boolean covers(Origin origin, long version);
     }
 
-    // Hot path: the generated method is slow until its callers are fully JIT-compiled.
+    private final VersionVector context;
+    private final List<Sibling> siblings;
+    // Each change asks for these many times.
+    private final int latestIndex;
+    private final @Nullable Sibling latest;
+    private final long valueBytes;
+    private final boolean hasDeadline;
+    private final boolean hasExpiredSibling;
+
+    /**
+     * @param context covers every sibling
+     * @param siblings ascending by dot
+     */
+    public Entry(VersionVector context, List<Sibling> siblings) {
+        this.context = context;
+        this.siblings = siblings;
+        Sibling winner = null;
+        int index = 0;
+        long bytes = 0;
+        boolean anyDeadline = false;
+        boolean anyExpired = false;
+        for (int i = 0; i < siblings.size(); i++) {
+            Sibling sibling = siblings.get(i);
+            bytes += sibling.value().size();
+            anyDeadline |= sibling.hasDeadline();
+            anyExpired |= sibling.isExpired();
+            if (winner == null
+                    || sibling.timestamp() >= winner.timestamp() && (sibling.timestamp() != 0 || sibling.isLive())) {
+                winner = sibling;
+                index = i;
+            }
+        }
+        latest = winner;
+        latestIndex = index;
+        valueBytes = bytes;
+        hasDeadline = anyDeadline;
+        hasExpiredSibling = anyExpired;
+    }
+
+    /** Returns the version vector, which covers every sibling. */
+    public VersionVector context() {
+        return context;
+    }
+
+    /** Returns the concurrent values, ascending by dot. */
+    public List<Sibling> siblings() {
+        return siblings;
+    }
+
+    @Override
+    public List<Object> components() {
+        return List.of(context, siblings);
+    }
+
+    @Override
+    public String toString() {
+        return siblings + " in " + context;
+    }
+
     @Override
     public boolean equals(Object other) {
-        return this == other
-                || other instanceof Entry entry && context.equals(entry.context) && siblings.equals(entry.siblings);
+        return this == other || other instanceof Entry entry && context.equals(entry.context) && hasSiblingsOf(entry);
     }
 
     @Override
@@ -55,15 +111,13 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         // Node state has exactly one origin, its owner's. A shared entry has only shared origins.
         for (int i = 0; i < vector.size() && f.isReading(); i++)
             f.check(vector.origin(i).node().equals(key.owner()) && (key.isShared() || vector.size() == 1));
-        List<Sibling> visited = f.list(
-                siblings,
-                Integer.MAX_VALUE,
-                4,
-                Sibling.PROTOTYPE,
-                (sibling, fields) -> sibling.visitFields(f, key, vector, isStored));
-        if (!f.isReading()) return this;
-        for (int i = 1; i < visited.size(); i++) f.check(visited.get(i - 1).compareTo(visited.get(i)) < 0);
-        return new Entry(vector, List.copyOf(visited));
+        int count = f.count(siblings.size(), Integer.MAX_VALUE, 4);
+        Sibling[] visited = new Sibling[count];
+        for (int i = 0; i < count; i++) {
+            visited[i] = (f.isReading() ? Sibling.PROTOTYPE : siblings.get(i)).visitFields(f, key, vector, isStored);
+            f.check(i == 0 || visited[i - 1].compareTo(visited[i]) < 0);
+        }
+        return f.isReading() ? new Entry(vector, List.of(visited)) : this;
     }
 
     /** Returns whether this equals {@link #ABSENT}. */
@@ -73,15 +127,14 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
 
     /** Returns whether the key was deleted and only its version vector remains. */
     public boolean isTombstone() {
-        return siblings.isEmpty();
+        return latest == null;
     }
 
     /** Returns the entry's only write; null if it has more history than that, or a deadline. */
     @Nullable
     Sibling singleWrite() {
-        if (context.size() != 1 || siblings.size() != 1) return null;
-        Sibling single = siblings.getFirst();
-        return context.version(0) == single.version() && !single.hasDeadline() ? single : null;
+        if (context.size() != 1 || siblings.size() != 1 || hasDeadline) return null;
+        return context.version(0) == latest().version() ? latest : null;
     }
 
     /** Returns an entry that consists of one write. */
@@ -91,7 +144,9 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
 
     /** Returns whether another entry has the same siblings. */
     boolean hasSiblingsOf(Entry other) {
-        return siblings.size() == other.siblings.size() && siblings.equals(other.siblings);
+        int size = siblings.size();
+        if (size != other.siblings.size()) return false;
+        return size == 1 ? latest().equals(other.latest()) : size == 0 || siblings.equals(other.siblings);
     }
 
     /** Like {@link #hasSiblingsOf}, but also compares the bytes of the values. */
@@ -103,10 +158,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
 
     /** Returns the total size of the values in bytes. */
     long valueBytes() {
-        long bytes = 0;
-        for (int i = 0; i < siblings.size(); i++)
-            bytes += siblings.get(i).value().size();
-        return bytes;
+        return valueBytes;
     }
 
     boolean hasValueOf(Origin origin) {
@@ -123,12 +175,12 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
 
     /** Returns whether there is a value to read. In an LWW map, the latest write may be a delete or expired. */
     public boolean hasValue() {
-        return !siblings.isEmpty() && latest().isLive();
+        return latest != null && latest.isLive();
     }
 
     /** Returns whether the latest value has expired, and was not deleted or overwritten. */
     public boolean hasExpired() {
-        return !siblings.isEmpty() && latest().hasDeadline() && !latest().isLive();
+        return latest != null && latest.hasDeadline() && !latest.isLive();
     }
 
     /** Returns the siblings that are neither deletes nor expired. */
@@ -138,19 +190,17 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
 
     /** Returns whether some sibling has a deadline. */
     boolean hasDeadline() {
-        for (int i = 0; i < siblings.size(); i++) if (siblings.get(i).hasDeadline()) return true;
-        return false;
+        return hasDeadline;
     }
 
     /** Returns whether some sibling has expired on this node, and is not purged yet. */
     boolean hasExpiredSibling() {
-        for (int i = 0; i < siblings.size(); i++) if (siblings.get(i).isExpired()) return true;
-        return false;
+        return hasExpiredSibling;
     }
 
     /** Returns whether the latest write is a delete in an LWW map, or the one that an expired value has left. */
     boolean isDelete() {
-        return !siblings.isEmpty() && latest().value().isDelete();
+        return latest != null && latest.value().isDelete();
     }
 
     /** Returns whether another entry has the same {@link #liveSiblings}. */
@@ -280,7 +330,12 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
      * would hide a difference until the entry changes.
      */
     long id(StateKey key) {
-        long id = key.hash();
+        return id(key.hash());
+    }
+
+    /** Likewise, for a caller that has the {@link StateKey#hash}. */
+    long id(long keyHash) {
+        long id = keyHash;
         for (int i = 0; i < context.size(); i++)
             id = Hash.join(id, Hash.join(context.origin(i).hash(), context.version(i)));
         return joinSiblings(id) >>> 16;
@@ -297,17 +352,11 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
      * hides another, so a live one is preferred. The entry must not be a tombstone.
      */
     public Sibling latest() {
-        return siblings.get(latestIndex());
+        return Objects.requireNonNull(latest, "a tombstone has no sibling");
     }
 
     int latestIndex() {
-        int latest = 0;
-        for (int i = 1; i < siblings.size(); i++) {
-            Sibling sibling = siblings.get(i);
-            if (sibling.timestamp() == 0 && !sibling.isLive()) continue;
-            if (sibling.timestamp() >= siblings.get(latest).timestamp()) latest = i;
-        }
-        return latest;
+        return latestIndex;
     }
 
     /** Returns a copy of the {@linkplain #latest latest} value; null if there is none. */

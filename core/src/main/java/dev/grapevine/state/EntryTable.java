@@ -4,7 +4,6 @@ import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.Invariant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -232,11 +231,11 @@ final class EntryTable {
     }
 
     private Partition partition(long rowId) {
-        return Objects.requireNonNull(partitions.row(partitionNumber(rowId)));
+        return partitions.ownRow(partitionNumber(rowId));
     }
 
     private Object row(long rowId) {
-        return Objects.requireNonNull(partition(rowId).row(rowNumber(rowId)));
+        return partition(rowId).ownRow(rowNumber(rowId));
     }
 
     private @Nullable Object row(Partition partition, String name) {

@@ -79,7 +79,7 @@ final class Expiry {
 
     /** Persists the expiry of values whose deadline passed while the node was down. */
     void onRestored() {
-        for (StateKey key : deadlines.expiredKeys()) hide(store.visible.table.reserve(key), key);
+        for (long rowId : deadlines.expiredRowIds()) hide(rowId, store.visible.table.key(rowId));
     }
 
     /** Returns the entry that is replicated. */
@@ -123,8 +123,9 @@ final class Expiry {
             boolean hasAgreed = standsIn && !majorityClock.isOnlyHostLeft();
             Predicate<Sibling> isAgreed =
                     sibling -> hasAgreed && sibling.origin().shared() && sibling.deadlineMillis() <= agreedMillis;
-            deadlines.waitAgain(wait.key(), isInMajority ? wait.turns() + 1 : 0);
-            purge(wait.key(), store.entryOf(wait.key()), isOwnAndDue(wait.key()).or(isAgreed));
+            deadlines.waitAgain(wait.rowId(), isInMajority ? wait.turns() + 1 : 0);
+            StateKey key = store.visible.table.key(wait.rowId());
+            purge(key, store.entryOf(key), isOwnAndDue(key).or(isAgreed));
         }
         return remaining;
     }

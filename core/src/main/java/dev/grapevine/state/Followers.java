@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The peers that pull this node's own writes, each in a named state, as in etcd's {@code tracker}. New writes wait while one
- * of them is a whole window behind. Nothing is lost if they stop waiting for a peer, since it reads from the store and not
+ * of them is a whole {@link WriteWindow} behind. Nothing is lost if they stop waiting for a peer, since it reads from the store and not
  * from a buffer.
  *
  * <p>The window counts from a follower's cumulative ack. So a writer that keeps overwriting what it has not sent yet stops
@@ -25,6 +25,8 @@ final class Followers {
     static final int SILENT_INTERVALS = 2 * PullResponder.HOLD_INTERVALS + 1;
     // A choice, the same as for topics: it outlasts a long GC pause, and bounds a writer's stall.
     static final long MAX_SLOW_NANOS = 10_000_000_000L;
+    // A choice: leaving a follower behind gains the writer little unless another is so many times as fast.
+    static final int SLOW_FACTOR = 4;
 
     private enum State {
         /** It was offered a stream and has not pulled yet. Writes wait for it. */
@@ -33,7 +35,7 @@ final class Followers {
         REPLICATE,
         /** It has stopped pulling. Writes wait for it again if it returns while they wait for nobody else. */
         SILENT,
-        /** It is new or has fallen behind. Writes do not wait for it until it is within half a window. */
+        /** It is new or has fallen behind. Writes do not wait for it until it is within half of the largest window. */
         CATCH_UP
     }
 
@@ -50,12 +52,14 @@ final class Followers {
         }
     }
 
-    private static final class Follower {
+    private final class Follower {
         final long origin;
+        final WriteWindow window = new WriteWindow(windowBytes, context.settings.intervalNanos());
         State state = State.CATCH_UP;
         long version; // where its window starts
         long heardNanos;
-        long keptUpNanos; // when it was last within half a window
+
+        long keptUpNanos; // when it last held up no write, or was about as fast as the others
 
         Follower(long origin) {
             this.origin = origin;
@@ -82,7 +86,7 @@ final class Followers {
 
     /** Records a write; {@code bytes} is about its size in a delta. */
     void onWrite(Origin origin, long version, int bytes) {
-        written(origin.hash()).add(version, bytes);
+        written(origin.hash()).add(version, bytes, context.nowNanos);
     }
 
     private WrittenBytes written(long origin) {
@@ -125,21 +129,43 @@ final class Followers {
             Key key = new Key(peer, version.origin());
             if (context.isLocalOrigin(key.origin)
                     && (followers.containsKey(key) || !context.limits.isReached(Limit.FOLLOWERS, followers.size())))
-                onPull(followers.computeIfAbsent(key, absent -> new Follower(key.origin)), version);
+                onPull(
+                        followers.computeIfAbsent(key, absent -> new Follower(key.origin)),
+                        version,
+                        pull.maxBytes() > 0);
         }
     }
 
-    private void onPull(Follower follower, OriginVersion read) {
-        long lag = written(follower.origin).after(read.version());
+    private void onPull(Follower follower, OriginVersion read, boolean asksForMore) {
+        WrittenBytes bytes = written(follower.origin);
+        WriteWindow window = follower.window;
+        long lagBefore = bytes.after(follower.version);
+        long lag = bytes.after(read.version());
         boolean isNear = lag <= windowBytes / 2;
-        follower.heardNanos = context.nowNanos;
-        if (isNear) follower.keptUpNanos = context.nowNanos;
         // Slower writes would not make the backlog of a peer that is catching up any smaller.
         boolean isCatchingUp = follower.state == State.CATCH_UP
                 || follower.state == State.SILENT && pacers(follower.origin) > 0
-                || lag >= windowBytes && read.version() < follower.version;
+                || lag >= window.bytes() && read.version() < follower.version;
+        boolean isNew = follower.state == State.CATCH_UP && follower.version == 0;
+        boolean isAck =
+                (isNear || !isCatchingUp) && !isNew && read.outOfOrderHash() == 0 && read.version() > follower.version;
+        if (asksForMore) window.onPull(isAck, context.nowNanos);
+        if (isAck && lag < lagBefore)
+            window.onAck(lagBefore - lag, lagBefore, context.nowNanos - bytes.nanosOf(read.version()));
+        if (isCatchingUp && isNear) window.widenTo(lag);
+        boolean hasRoom = isCatchingUp ? lag <= WriteWindow.MIN_BYTES / 2 : lagBefore <= window.bytes() / 2;
+        if (hasRoom || isAck && !hasMuchFasterPeer(follower)) follower.keptUpNanos = context.nowNanos;
+
+        follower.heardNanos = context.nowNanos;
         if (isCatchingUp || read.outOfOrderHash() == 0) follower.version = read.version();
         follower.state = isCatchingUp && !isNear ? State.CATCH_UP : State.REPLICATE;
+    }
+
+    private boolean hasMuchFasterPeer(Follower follower) {
+        for (Follower other : followers.values())
+            if (other.paces(follower.origin) && SLOW_FACTOR * other.window.delayNanos() < follower.window.delayNanos())
+                return true;
+        return false;
     }
 
     /** Returns the followers that are pulling an origin, so that they acknowledge its writes without being asked. */
@@ -154,17 +180,19 @@ final class Followers {
 
     /** Returns how many more bytes fit the window. Stops waiting for followers that are silent or stay slow. */
     long allowedBytes() {
-        long allowed = windowBytes;
+        long allowed = Long.MAX_VALUE;
         for (Follower follower : followers.values()) {
             if (!follower.paces(follower.origin)) continue;
             if (outbox.pullsAwaitBudget && follower.state == State.REPLICATE)
                 follower.heardNanos = context.nowNanos; // it waits for this node
-            long room = Math.max(0, windowBytes - written(follower.origin).after(follower.version));
+            long room = Math.max(
+                    0, follower.window.bytes() - written(follower.origin).after(follower.version));
             if (room == 0 && context.nowNanos - follower.heardNanos >= silentNanos) follower.state = State.SILENT;
             else if (room == 0 && staysSlow(follower)) follower.state = State.CATCH_UP;
             else allowed = Math.min(allowed, room);
         }
-        return allowed;
+        if (allowed < Long.MAX_VALUE) return allowed;
+        return context.members.livePeers().isEmpty() ? windowBytes : WriteWindow.MIN_BYTES; // for the first followers
     }
 
     /** If all are slow, then so is this node's link, and the last one sets the pace. */

@@ -59,7 +59,11 @@ public final class Namespaces {
     }
 
     private static boolean isReserved(String name, int from) {
-        return name.startsWith("grapevine/", from) || name.startsWith("grapevine.", from);
+        // Every write asks several times, and one character settles it for nearly all names.
+        int end = from + "grapevine".length();
+        return name.length() > end
+                && (name.charAt(end) == '/' || name.charAt(end) == '.')
+                && name.startsWith("grapevine", from);
     }
 
     /** Returns the name of a key's collection without its type, or the owner of node state. */
@@ -84,7 +88,7 @@ public final class Namespaces {
     }
 
     static boolean isSet(StateKey key) {
-        return key.namespace().startsWith("s");
+        return hasType(key.namespace(), 's');
     }
 
     /** Returns the namespace of a multi-value map, which keeps concurrent values as siblings. */
@@ -98,7 +102,7 @@ public final class Namespaces {
     }
 
     static boolean isLww(StateKey key) {
-        return key.namespace().startsWith("l");
+        return hasType(key.namespace(), 'l');
     }
 
     /** Returns the namespace of a PN-counter. */
@@ -108,7 +112,11 @@ public final class Namespaces {
 
     /** Returns whether a namespace is that of a counter. */
     public static boolean isCounter(String namespace) {
-        return namespace.startsWith("c");
+        return hasType(namespace, 'c');
+    }
+
+    static boolean hasType(String namespace, char type) {
+        return !namespace.isEmpty() && namespace.charAt(0) == type;
     }
 
     /** Returns the namespace of an OR-set. */

@@ -63,12 +63,14 @@ public final class Origin implements Comparable<Origin>, Recordable {
 
     /** Visits this origin, interned within the message. */
     Origin visitFields(Fields f) {
-        return f.interned(this, origin -> {
-            String name = f.string(origin.node, 0, MAX_NODE_BYTES);
-            long id = name.isEmpty() ? f.i64(origin.runId) : f.varint(origin.runId, 0, MAX_GENERATION);
-            if (!f.isReading() || id == origin.runId && name.equals(origin.node)) return origin; // share equal objects
-            return name.isEmpty() ? writer(id) : new Origin(name, id, false);
-        });
+        return f.interned(this, Origin::visitInFull);
+    }
+
+    private Origin visitInFull(Fields f) {
+        String name = f.string(node, 0, MAX_NODE_BYTES);
+        long id = name.isEmpty() ? f.i64(runId) : f.varint(runId, 0, MAX_GENERATION);
+        if (!f.isReading() || id == runId && name.equals(node)) return this; // share equal objects
+        return name.isEmpty() ? writer(id) : new Origin(name, id, false);
     }
 
     /** Returns the name of the node that owns the node state; empty for a shared origin. */

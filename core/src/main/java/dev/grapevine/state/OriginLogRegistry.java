@@ -52,6 +52,7 @@ final class OriginLogRegistry {
     private int activeCount;
     private long created;
     private boolean hasShared;
+    private @Nullable OriginLog recent; // a batch of updates asks for the same log again and again
 
     /** Creates an empty registry. The secret protects against hash flooding, and affects no result or order. */
     OriginLogRegistry(long hashSecret, Limits limits) {
@@ -66,7 +67,8 @@ final class OriginLogRegistry {
     /** Returns the log of an origin; null if there is none. */
     @Nullable
     OriginLog get(Origin origin) {
-        return logs.get(tableHash(origin.hash()), origin);
+        if (recent == null || !recent.origin.equals(origin)) recent = logs.get(tableHash(origin.hash()), origin);
+        return recent;
     }
 
     @Nullable
@@ -236,6 +238,7 @@ final class OriginLogRegistry {
     OriginLog remove(Origin origin) {
         OriginLog log = get(origin);
         if (log == null) return null;
+        recent = null;
         logs.remove(tableHash(origin.hash()), logs.find(tableHash(origin.hash()), origin));
 
         setDigest(log, 0);

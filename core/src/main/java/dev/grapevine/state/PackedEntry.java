@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PackedEntry {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-    private static final VarHandle CHARS = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.LITTLE_ENDIAN);
     private static final int WIDE = 0x8000;
     private static final int ONE_WRITE = 0;
     private static final int MAX_NUMBER_BYTES = 9;
@@ -42,12 +41,13 @@ final class PackedEntry {
 
     /** Returns whether the entry has no large or expired value, and the key and the vector tell all that its origins need. */
     static boolean canPack(StateKey key, Entry entry) {
+        if (entry.hasExpiredSibling() || entry.valueBytes() > MAX_VALUE_BYTES) return false;
         VersionVector vector = entry.context();
         for (int i = 0; i < vector.size(); i++) if (!vector.origin(i).node().equals(key.owner())) return false;
         List<Sibling> siblings = entry.siblings();
         for (int i = 0; i < siblings.size(); i++)
-            if (vector.indexOf(siblings.get(i).origin()) < 0 || siblings.get(i).isExpired()) return false;
-        return entry.valueBytes() <= MAX_VALUE_BYTES;
+            if (vector.indexOf(siblings.get(i).origin()) < 0) return false;
+        return true;
     }
 
     /** Packs an entry for which {@link #canPack} holds. */
@@ -99,9 +99,9 @@ final class PackedEntry {
         }
         if (allBits > 0xFF) {
             packed = new byte[Character.BYTES * (1 + length)];
-            for (int i = 0; i < length; i++) CHARS.set(packed, Character.BYTES * (1 + i), name.charAt(i));
+            for (int i = 0; i < length; i++) setChar(packed, 1 + i, name.charAt(i));
         }
-        CHARS.set(packed, 0, (char) (allBits > 0xFF ? WIDE | 2 * length : length));
+        setChar(packed, 0, allBits > 0xFF ? WIDE | 2 * length : length);
         return packed;
     }
 
@@ -112,10 +112,9 @@ final class PackedEntry {
 
     static String name(byte[] packed) {
         int size = nameEnd(packed) - Character.BYTES;
-        if ((char) CHARS.get(packed, 0) < WIDE)
-            return new String(packed, Character.BYTES, size, StandardCharsets.ISO_8859_1);
+        if (charAt(packed, 0) < WIDE) return new String(packed, Character.BYTES, size, StandardCharsets.ISO_8859_1);
         char[] name = new char[size / Character.BYTES]; // a charset would replace unpaired surrogates
-        for (int i = 0; i < name.length; i++) name[i] = (char) CHARS.get(packed, Character.BYTES * (1 + i));
+        for (int i = 0; i < name.length; i++) name[i] = charAt(packed, 1 + i);
         return new String(name);
     }
 
@@ -158,7 +157,16 @@ final class PackedEntry {
     }
 
     private static int nameEnd(byte[] packed) {
-        return Character.BYTES + ((char) CHARS.get(packed, 0) & ~WIDE);
+        return Character.BYTES + (charAt(packed, 0) & ~WIDE);
+    }
+
+    private static char charAt(byte[] packed, int index) {
+        return (char) (packed[2 * index] & 0xFF | packed[2 * index + 1] << 8);
+    }
+
+    private static void setChar(byte[] packed, int index, int value) {
+        packed[2 * index] = (byte) value;
+        packed[2 * index + 1] = (byte) (value >> 8);
     }
 
     private void writeValue(Value value) {

@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -203,6 +204,12 @@ abstract class RowTable<K, R> {
 
     boolean isEmpty() {
         return size == 0;
+    }
+
+    /** Like {@link #row(int)}, and cheaper, since the writer needs no ordering to see its own changes. */
+    @SuppressWarnings("unchecked") // only rows are stored
+    R ownRow(int number) {
+        return (R) Objects.requireNonNull(rows.all[number]);
     }
 
     /** Adds a row whose key is not in the table, and returns its number. */

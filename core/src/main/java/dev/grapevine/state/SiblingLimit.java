@@ -61,7 +61,7 @@ final class SiblingLimit {
 
     /** Returns, once, whether a sibling that was dropped here would fit now. A replica that gets it only now keeps it. */
     boolean hasRoomAgain(StateKey key, Entry entry) {
-        Long smallest = smallestDroppedBytes.get(key);
+        Long smallest = smallestDroppedBytes.isEmpty() ? null : smallestDroppedBytes.get(key);
         return smallest != null && bytes(entry) + smallest <= MAX_BYTES && smallestDroppedBytes.remove(key) != null;
     }
 }

@@ -81,8 +81,17 @@ public record StateKey(String owner, String namespace, String name) implements C
             throw new IllegalArgumentException(field + " is " + bytes + " bytes of UTF-8, the limit is " + max);
     }
 
+    // Hot path: the generated methods are slow until their callers are fully JIT-compiled.
     @Override
-    public int hashCode() { // hot path: the generated method is slow until its callers are fully JIT-compiled
+    public boolean equals(Object other) {
+        return other instanceof StateKey key
+                && name.equals(key.name)
+                && namespace.equals(key.namespace)
+                && owner.equals(key.owner);
+    }
+
+    @Override
+    public int hashCode() {
         return 31 * (31 * owner.hashCode() + namespace.hashCode()) + name.hashCode();
     }
 

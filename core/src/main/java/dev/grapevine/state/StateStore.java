@@ -57,6 +57,7 @@ public final class StateStore {
             new TreeSet<>(); // keys whose version vector lacks the write that replaced a value
 
     private final int maxUnindexed; // so many entries can be indexed within one pass of the event loop
+    private final Entry.Seen completed = this::isCompleted;
     private boolean hasIds;
 
     /** Notified of each change to a key's entry. */
@@ -118,7 +119,7 @@ public final class StateStore {
         return collector.tombstones();
     }
 
-    /** Returns a hash that is equal on stores with the same visible values and LWW deletes. */
+    /** Returns a hash that is equal on stores with the same visible values and LWW deletes. After a change it visits all entries. */
     public long contentHash() {
         return visible.contentHash();
     }
@@ -134,7 +135,7 @@ public final class StateStore {
     }
 
     boolean hasSeen(VersionVector vector) {
-        return vector.isCoveredBy(this::isCompleted);
+        return vector.isCoveredBy(completed);
     }
 
     /** Returns a copy of the known origins. */
@@ -353,10 +354,10 @@ public final class StateStore {
     }
 
     private long write(Origin localOrigin, StateKey key, UnaryOperator<Entry> change) {
-        Entry before = entryOf(key);
-
+        long rowId = visible.table.reserve(key);
+        Entry before = visible.get(rowId, key);
         Entry after = change.apply(before);
-        replace(key, before, after);
+        replace(rowId, key, before, after);
         OriginLog log = logs.of(localOrigin);
         long version = after.context().get(localOrigin);
         Invariant.check(version > log.maxVersion, "a process never uses a version twice");
@@ -404,14 +405,14 @@ public final class StateStore {
 
     /** Merges another store's state of a key. */
     void merge(StateKey key, Entry remote) {
-        if (remote.context().isCoveredBy(this::isCompleted))
-            return; // a stale copy: everything in it is known or was overwritten
-        Entry before = entryOf(key);
-        Entry after = before.merge(remote, this::isCompleted);
-        if (!after.equals(before)) replace(key, before, remote, after);
+        if (hasSeen(remote.context())) return; // a stale copy: everything in it is known or was overwritten
+        long rowId = visible.table.reserve(key); // a new row is used, since the entry has a version that is new here
+        Entry before = visible.get(rowId, key);
+        Entry after = before.merge(remote, completed);
+        if (!after.equals(before)) replace(rowId, key, before, remote, after);
     }
 
-    private void replace(StateKey key, Entry before, Entry remote, Entry after) {
+    private void replace(long rowId, StateKey key, Entry before, Entry remote, Entry after) {
         if (key.isShared() && after.droppedUncoveredSibling(before, remote))
             deletesToRepeat.add(key); // node state has a single writer
         boolean dependsOnOrder = Namespaces.isLww(key)
@@ -421,7 +422,7 @@ public final class StateStore {
         boolean wasDeleted = losesToCollectedDelete(key, after);
         if (wasDeleted) CoverageProbe.WRITE_LOST_TO_COLLECTED_DELETE.hit();
         if (dependsOnOrder || wasDeleted) deletesToRepeat.add(key);
-        replace(key, before, wasDeleted ? new Entry(after.context(), List.of()) : after);
+        replace(rowId, key, before, wasDeleted ? new Entry(after.context(), List.of()) : after);
     }
 
     private boolean losesToCollectedDelete(StateKey key, Entry entry) {
@@ -442,7 +443,7 @@ public final class StateStore {
         assert after.siblings().stream().allMatch(sibling -> sibling.isCoveredBy(after.context()))
                 : "an entry's version vector covers its values";
         siblingLimit.hasRoomAgain(key, after); // a local write carries the drop to the others
-        visible.markCurrent(key);
+        Entry shown = visible.markCurrent(key) ? visible.table.entry(rowId) : before;
         replaceId(rowId, key, before, after);
         VersionVector vector = after.context();
         for (int i = 0; i < vector.size(); i++) {
@@ -454,7 +455,7 @@ public final class StateStore {
             logs.onLogChanged(log);
         }
         collector.onChanged(rowId, key, after);
-        visible.put(rowId, key, before.isAbsent() ? visible.table.entry(rowId) : before, after); // it may be inherited
+        visible.put(rowId, key, shown, after);
         if (!hasIds && Limit.UNINDEXED_ENTRIES.crossedIf(size() + tombstones() > maxUnindexed)) indexIds();
 
         checkpoints.onReplaced(key, before, after);
@@ -480,8 +481,9 @@ public final class StateStore {
 
     private void replaceId(long rowId, StateKey key, Entry before, Entry after) {
         if (!hasIds) return;
-        if (!before.isAbsent()) ids.remove(before.id(key));
-        if (!after.isAbsent()) ids.put(after.id(key), rowId);
+        long keyHash = key.hash();
+        if (!before.isAbsent()) ids.remove(before.id(keyHash));
+        if (!after.isAbsent()) ids.put(after.id(keyHash), rowId);
     }
 
     // ---- garbage collection ----
@@ -576,7 +578,7 @@ public final class StateStore {
         // A stale copy of a tombstone that was already collected.
         boolean wasCollected =
                 before.isAbsent() && after.isTombstone() && after.context().isCoveredBy(this::isCompleted);
-        if (!after.equals(before) && !wasCollected) replace(key, before, remote, after);
+        if (!after.equals(before) && !wasCollected) replace(visible.table.reserve(key), key, before, remote, after);
     }
 
     /** Adopts the other store's progress, after all differing entries went through {@link #reconcile}. */

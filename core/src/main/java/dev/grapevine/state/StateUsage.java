@@ -43,17 +43,20 @@ final class StateUsage {
     }
 
     private static long bytes(StateKey key, Entry entry, boolean countsExpired) {
+        if (entry.isTombstone() || Checkpoint.isKey(key)) return 0;
+        boolean isCounter = Namespaces.isCounter(key.namespace());
         long bytes = 0;
         for (int i = 0; i < entry.siblings().size(); i++) {
             Sibling sibling = entry.siblings().get(i);
-            if (sibling.isExpired() && !countsExpired) continue;
-            if (isHistory(key, sibling)) continue;
+            if (sibling.isExpired() && !countsExpired || isCounter && CounterRun.isLedger(sibling)) continue;
             // A counter's run gets a second sibling with its second change, which no quota should reject.
-            bytes += bytes > 0 && Namespaces.isCounter(key.namespace())
-                    ? sibling.value().size()
-                    : bytes(key, sibling);
+            bytes += bytes > 0 && isCounter ? sibling.value().size() : bytes(key, sibling);
         }
         return bytes;
+    }
+
+    private static long expiredBytes(StateKey key, Entry entry) {
+        return entry.hasExpiredSibling() ? bytes(key, entry, true) - bytes(key, entry, false) : 0;
     }
 
     private static boolean isHistory(StateKey key, Sibling sibling) {
@@ -80,12 +83,13 @@ final class StateUsage {
     }
 
     void onReplaced(long rowId, StateKey key, Entry before, Entry after) {
-        historyBytes += historyBytes(key, after) - historyBytes(key, before);
-        long growth = bytes(key, after, false) - bytes(key, before, false);
-        if (before.hasDeadline() || after.hasDeadline())
-            addExpired(Namespaces.isControl(key), bytes(key, after) - bytes(key, before) - growth);
-        if (growth == 0) return;
+        if (Checkpoint.isKey(key) || Namespaces.isCounter(key.namespace()))
+            historyBytes += historyBytes(key, after) - historyBytes(key, before);
         boolean isControl = Namespaces.isControl(key);
+        long growth = bytes(key, after, false) - bytes(key, before, false);
+        if (before.hasExpiredSibling() || after.hasExpiredSibling())
+            addExpired(isControl, expiredBytes(key, after) - expiredBytes(key, before));
+        if (growth == 0) return;
         long now = table.addBytes(rowId, isControl, growth);
         long earlier = now - growth;
         if ((now >= LARGE_BYTES) != (earlier >= LARGE_BYTES)) toggleLarge(collectionKey(key));

@@ -110,6 +110,7 @@ public final class VersionVector implements Recordable {
 
     /** Returns the index of {@code origin}; negative if it is not listed. */
     int indexOf(Origin origin) {
+        if (origins.length == 1 && origins[0].equals(origin)) return 0; // as in most entries
         return Arrays.binarySearch(origins, origin);
     }
 
@@ -132,7 +133,7 @@ public final class VersionVector implements Recordable {
 
     /** Returns this vector extended to cover {@code origin} up to {@code version}. */
     public VersionVector with(Origin origin, long version) {
-        int index = Arrays.binarySearch(origins, origin);
+        int index = indexOf(origin);
         if (index >= 0) {
             if (versions[index] >= version) return this;
             long[] changed = versions.clone();

@@ -19,6 +19,7 @@ final class VisibleEntries {
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // node state of ended processes
     private long contentHash;
     private long deletesHash; // their part of it
+    private boolean hasHashes = true; // only simulations ask for them
 
     private volatile int keysWithValue;
 
@@ -33,20 +34,34 @@ final class VisibleEntries {
     }
 
     long contentHash() {
+        updateHashes();
         return contentHash;
     }
 
     long valuesHash() {
+        updateHashes();
         return contentHash ^ deletesHash;
     }
 
-    private static long hashIfDeleted(StateKey key, Entry entry) {
-        return entry.isDelete() ? entry.contentHash(key) : 0;
+    private void updateHashes() {
+        if (hasHashes) return;
+        hasHashes = true;
+        contentHash = 0;
+        deletesHash = 0;
+        table.forEach(namespace -> !namespace.equals(Checkpoint.NAMESPACE), (key, entry) -> {
+            contentHash ^= entry.contentHash(key);
+            if (entry.isDelete()) deletesHash ^= entry.contentHash(key);
+        });
     }
 
     /** Returns the visible entry, unless it belongs to an ended process; {@link Entry#ABSENT} for none. */
     Entry get(StateKey key) {
         return isInherited(key) ? Entry.ABSENT : table.get(key);
+    }
+
+    /** Likewise, for a caller that has the key's row id. */
+    Entry get(long rowId, StateKey key) {
+        return isInherited(key) ? Entry.ABSENT : table.entry(rowId);
     }
 
     boolean isInherited(StateKey key) {
@@ -61,7 +76,7 @@ final class VisibleEntries {
     /** Like {@link #put(StateKey, Entry)}, for a caller that has the key's row id and the entry in that row. */
     void put(long rowId, StateKey key, Entry before, Entry entry) {
         boolean hasDeadline = before.hasDeadline() || entry.hasDeadline();
-        Entry after = hasDeadline ? deadlines.onReplaced(rowId, key, before, entry) : entry;
+        Entry after = hasDeadline ? deadlines.onReplaced(rowId, before, entry) : entry;
         usage.onReplaced(rowId, key, before, after);
         if (after.isAbsent()) table.remove(rowId, key);
         else table.set(rowId, key, after);
@@ -69,8 +84,7 @@ final class VisibleEntries {
         if (before.hasValue() != after.hasValue() && !Namespaces.isAnnouncement(key))
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
         if (before.hasSiblingsOf(after) && (!hasDeadline || before.hasLiveSiblingsOf(after))) return;
-        contentHash ^= before.contentHash(key) ^ after.contentHash(key);
-        deletesHash ^= hashIfDeleted(key, before) ^ hashIfDeleted(key, after);
+        hasHashes = false;
 
         changes.add(new Changed(key, before, after));
     }
@@ -84,9 +98,9 @@ final class VisibleEntries {
         else put(key, Entry.ABSENT);
     }
 
-    /** Marks a key as written by the current process. */
-    void markCurrent(StateKey key) {
-        if (!inherited.isEmpty()) inherited.remove(key);
+    /** Marks a key as written by the current process. Returns whether it was inherited. */
+    boolean markCurrent(StateKey key) {
+        return !inherited.isEmpty() && inherited.remove(key);
     }
 
     /** Removes the state of a node's ended processes and returns the number of keys. */

@@ -48,7 +48,7 @@ public abstract sealed class Fields {
 
     /** Returns a writer that only counts bytes; see {@link #sizeBytes}. */
     public static Fields sizer() {
-        return new Writer(null, false);
+        return new Sizer();
     }
 
     /** Returns the encoded size of one message. */
@@ -298,12 +298,12 @@ public abstract sealed class Fields {
 
     /** Visits a value that is encoded in full the first time and as a back-reference after that. */
     @SuppressWarnings("unchecked") // all interned values of one message have the same type
-    public <T> T interned(T value, UnaryOperator<T> codec) {
+    public <T> T interned(T value, BiFunction<T, Fields, T> codec) {
         if (isReading()) {
             if (internedValues == null) internedValues = new ArrayList<>(2);
             int number = varint(0, 0, internedValues.size());
             if (number < internedValues.size()) return (T) internedValues.get(number);
-            T next = codec.apply(value);
+            T next = codec.apply(value, this);
             internedValues.add(next);
             return next;
         }
@@ -311,7 +311,7 @@ public abstract sealed class Fields {
         int next = internedIndexes.size();
         Integer number = internedIndexes.putIfAbsent(value, next);
         varint(number == null ? next : number, 0, next);
-        return number == null ? codec.apply(value) : value;
+        return number == null ? codec.apply(value, this) : value;
     }
 
     /** Visits a list whose length is not known in advance: each element is preceded by a flag. */
@@ -482,16 +482,91 @@ public abstract sealed class Fields {
         }
     }
 
-    /** Writes, or only counts if there is no buffer. */
     private static final class Writer extends Fields {
         private final boolean grows;
-        private @Nullable ByteBuffer to;
-        private int sizeBytes;
+        private ByteBuffer to;
 
-        Writer(@Nullable ByteBuffer to, boolean grows) {
+        Writer(ByteBuffer to, boolean grows) {
             this.to = to;
             this.grows = grows;
         }
+
+        @Override
+        public boolean isReading() {
+            return false;
+        }
+
+        @Override
+        public int sizeBytes() {
+            return 0;
+        }
+
+        @Override
+        void setBuffer(ByteBuffer other) {
+            to = other;
+        }
+
+        @Override
+        ByteBuffer out(int neededBytes) {
+            if (grows && to.remaining() < neededBytes) grow(neededBytes);
+            return to;
+        }
+
+        private void grow(int neededBytes) {
+            int spareBytes = neededBytes / 8; // more fields follow a large one
+            to = ByteBuffer.allocate(Math.max(to.capacity() * 2, to.position() + neededBytes + spareBytes))
+                    .put(to.flip());
+        }
+
+        @Override
+        public int u8(int value, int min, int max) {
+            out(1).put((byte) value);
+            return value;
+        }
+
+        @Override
+        public int i32(int value) {
+            out(4).putInt(value);
+            return value;
+        }
+
+        @Override
+        public long i64(long value) {
+            out(8).putLong(value);
+            return value;
+        }
+
+        @Override
+        public long varint(long value, long min, long max) {
+            Wire.putVarint(out(Wire.MAX_VARINT_BYTES), value);
+            return value;
+        }
+
+        @Override
+        public String string(String value, int minBytes, int maxBytes) {
+            Wire.putString(out(Wire.MAX_VARINT_BYTES + 3 * value.length()), value);
+            return value;
+        }
+
+        @Override
+        public byte[] raw(byte[] value, int length) {
+            out(length).put(value);
+            return value;
+        }
+
+        @Override
+        public Address address(Address value) {
+            Wire.putAddress(out(19), value);
+            return value;
+        }
+    }
+
+    /**
+     * Only counts. With this third class, the JIT compiles each method once and calls it, instead of inlining the reader's and the
+     * writer's into every field of every message.
+     */
+    private static final class Sizer extends Fields {
+        private int sizeBytes;
 
         @Override
         public boolean isReading() {
@@ -504,69 +579,44 @@ public abstract sealed class Fields {
         }
 
         @Override
-        void setBuffer(ByteBuffer other) {
-            to = other;
-        }
-
-        @Override
-        ByteBuffer out(int neededBytes) {
-            ByteBuffer out = to;
-            if (out == null) throw new IllegalStateException("not a writer");
-            if (grows && out.remaining() < neededBytes) {
-                int size = Math.max(
-                        out.capacity() * 2,
-                        out.position() + neededBytes + neededBytes / 8); // more fields follow a large one
-                to = out = ByteBuffer.allocate(size).put(out.flip());
-            }
-            return out;
-        }
-
-        @Override
         public int u8(int value, int min, int max) {
-            if (to == null) sizeBytes++;
-            else out(1).put((byte) value);
+            sizeBytes++;
             return value;
         }
 
         @Override
         public int i32(int value) {
-            if (to == null) sizeBytes += 4;
-            else out(4).putInt(value);
+            sizeBytes += 4;
             return value;
         }
 
         @Override
         public long i64(long value) {
-            if (to == null) sizeBytes += 8;
-            else out(8).putLong(value);
+            sizeBytes += 8;
             return value;
         }
 
         @Override
         public long varint(long value, long min, long max) {
-            if (to == null) sizeBytes += Wire.varintSize(value);
-            else Wire.putVarint(out(Wire.MAX_VARINT_BYTES), value);
+            sizeBytes += Wire.varintSize(value);
             return value;
         }
 
         @Override
         public String string(String value, int minBytes, int maxBytes) {
-            if (to == null) sizeBytes += Wire.stringSize(value);
-            else Wire.putString(out(grows ? Wire.MAX_VARINT_BYTES + 3 * value.length() : 0), value);
+            sizeBytes += Wire.stringSize(value);
             return value;
         }
 
         @Override
         public byte[] raw(byte[] value, int length) {
-            if (to == null) sizeBytes += length;
-            else out(length).put(value);
+            sizeBytes += length;
             return value;
         }
 
         @Override
         public Address address(Address value) {
-            if (to == null) sizeBytes += Wire.addressSize(value);
-            else Wire.putAddress(out(19), value);
+            sizeBytes += Wire.addressSize(value);
             return value;
         }
     }

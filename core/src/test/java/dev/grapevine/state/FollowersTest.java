@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 class FollowersTest {
     private static final int SLOW = 1;
     private static final int FAST = 2;
-    private static final int WINDOW_WRITES = 8;
-    private static final int WRITES = 2 * WINDOW_WRITES;
+    private static final int WRITE_BYTES = 16 << 10;
+    private static final int WRITES = 512; // twice the largest window
 
     private final ReplicaContext writer = new ReplicaContext(
             "a", 1, StateCluster.settings(SECOND / 5), new SplittableRandom(1), Stores.empty(), event -> {});
@@ -27,8 +27,7 @@ class FollowersTest {
     @BeforeEach
     void fallBehind() {
         pull(SLOW, writer.sharedOrigin, 0);
-        for (int i = 1; i <= WRITES; i++)
-            followers.onWrite(writer.sharedOrigin, i, (int) (writer.settings.writeWindowBytes() / WINDOW_WRITES));
+        for (int i = 1; i <= WRITES; i++) followers.onWrite(writer.sharedOrigin, i, WRITE_BYTES);
     }
 
     private void pull(int peer, Origin origin, long version) {

@@ -70,7 +70,7 @@ final class Stores {
             if (field.getType().isPrimitive()) field.set(to, value);
             else if (isShared(value)) {
                 // A new object has its own lambdas, which may refer to it.
-                if (!value.getClass().isSynthetic() || field.get(to) == null) field.set(to, value);
+                if (value == null || !value.getClass().isSynthetic() || field.get(to) == null) field.set(to, value);
             } else {
                 Object copy = copy(value, Modifier.isFinal(field.getModifiers()) ? field.get(to) : null, copies);
                 field.set(to, copy);
@@ -136,8 +136,9 @@ final class Stores {
         return copy;
     }
 
-    private static boolean isShared(Object value) {
-        return value instanceof Boolean
+    private static boolean isShared(@Nullable Object value) {
+        return value == null
+                || value instanceof Boolean
                 || value instanceof Number
                 || value instanceof String
                 || value.getClass().isSynthetic()

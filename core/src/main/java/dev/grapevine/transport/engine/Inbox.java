@@ -143,9 +143,9 @@ final class Inbox {
     }
 
     private static @Nullable Address claimedSender(List<TypedMessage> messages) {
-        for (int i = messages.size() - 1; i >= 0; i--)
-            if (messages.get(i).message() instanceof Sender(Address address)) return address;
-        return null;
+        Address last = null;
+        for (TypedMessage typed : messages) if (typed.message() instanceof Sender(Address address)) last = address;
+        return last;
     }
 
     private @Nullable List<TypedMessage> decode(ByteBuffer body, Address from) {

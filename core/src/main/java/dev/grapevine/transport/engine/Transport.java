@@ -253,7 +253,7 @@ public final class Transport {
     public boolean send(Address to, int type, Encodable message, Delivery delivery) {
         if (delivery != Delivery.RELIABLE && writer.add(to, type, message, delivery == Delivery.BEST_EFFORT))
             return true;
-        TypedMessage typed = new TypedMessage(type, message);
+        TypedMessage typed = TypedMessage.measured(type, message);
         context.count(typed);
         if (delivery != Delivery.DIRECT && typed.sizeBytes() > maxDatagramBytes()) paths.onLargeMessage(to);
         Route reply = delivery == Delivery.DIRECT ? inbox.replyRoute(to) : null;

@@ -114,7 +114,7 @@ sealed interface TransportMessage extends Encodable {
     }
 
     default TypedMessage typed() {
-        return new TypedMessage(TYPE, this);
+        return TypedMessage.measured(TYPE, this);
     }
 
     static TransportMessage decode(ByteBuffer from) {

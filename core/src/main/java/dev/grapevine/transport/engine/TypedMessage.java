@@ -11,6 +11,18 @@ import java.util.function.ObjIntConsumer;
  * protocol's messages use its number as their type; membership and the transport use the types below those.
  */
 public record TypedMessage(int type, Encodable message) implements Encodable {
+    private record Measured(Encodable message, int sizeBytes) implements Encodable {
+        @Override
+        public Encodable visitFields(Fields f) {
+            return message.visitFields(f);
+        }
+    }
+
+    /** Returns one that finds its size only once, since sending asks for it at several layers. */
+    static TypedMessage measured(int type, Encodable message) {
+        return new TypedMessage(type, new Measured(message, message.sizeBytes()));
+    }
+
     @Override
     public int sizeBytes() {
         return sizeBytes(message.sizeBytes());
