@@ -25,7 +25,7 @@ public record Limits(Map<Limit, Integer> shrunk) {
 
     /** Returns the value of a limit. A hot path keeps it in a field. */
     public int get(Limit limit) {
-        Integer value = shrunk.get(limit);
+        Integer value = shrunk.isEmpty() ? null : shrunk.get(limit);
         return value == null ? limit.defaultValue() : value;
     }
 

@@ -86,7 +86,7 @@ final class Checkpointer {
             recent.add(new Passing(newest, context.nowNanos));
             dueSinceNanos = Long.MAX_VALUE;
         }
-        if (checkpoints.horizon().equals(Horizon.NONE)) return;
+        if (checkpoints.horizon().isNone()) return;
         long nanos = Math.min(intervalNanos(), context.settings.heartbeatNanos());
         if (hasTooManyDeletes() || dueSinceNanos != Long.MAX_VALUE) nanos = context.settings.collectNanos();
         context.schedule(ReplicaContext.Timer.CHECKPOINT, context.nowNanos + nanos);

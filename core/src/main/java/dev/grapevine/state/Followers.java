@@ -153,7 +153,7 @@ final class Followers {
         if (isAck && lag < lagBefore)
             window.onAck(lagBefore - lag, lagBefore, context.nowNanos - bytes.nanosOf(read.version()));
         if (isCatchingUp && isNear) window.widenTo(lag);
-        boolean hasRoom = isCatchingUp ? lag <= WriteWindow.MIN_BYTES / 2 : lagBefore <= window.bytes() / 2;
+        boolean hasRoom = isCatchingUp ? lag <= WriteWindow.INITIAL_BYTES / 2 : lagBefore <= window.bytes() / 2;
         if (hasRoom || isAck && !hasMuchFasterPeer(follower)) follower.keptUpNanos = context.nowNanos;
 
         follower.heardNanos = context.nowNanos;
@@ -192,7 +192,9 @@ final class Followers {
             else allowed = Math.min(allowed, room);
         }
         if (allowed < Long.MAX_VALUE) return allowed;
-        return context.members.livePeers().isEmpty() ? windowBytes : WriteWindow.MIN_BYTES; // for the first followers
+        return context.members.livePeers().isEmpty()
+                ? windowBytes
+                : WriteWindow.INITIAL_BYTES; // for the first followers
     }
 
     /** If all are slow, then so is this node's link, and the last one sets the pace. */

@@ -39,6 +39,11 @@ record Horizon(long cluster, long checkpoint, long wallMillis) {
         return cluster != 0 ? millisOf(cluster) : wallMillis != 0 ? wallMillis : MAX_MILLIS + 1;
     }
 
+    /** Returns whether this equals {@link #NONE}. */
+    boolean isNone() {
+        return cluster == 0 && checkpoint == 0 && wallMillis == 0;
+    }
+
     Horizon visitFields(Fields f) {
         Horizon visited = new Horizon(f.varint(cluster), f.varint(checkpoint), f.varint(wallMillis, 0, MAX_MILLIS));
         f.check(visited.cluster != 0 || visited.checkpoint == 0);

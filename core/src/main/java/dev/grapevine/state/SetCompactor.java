@@ -34,7 +34,8 @@ final class SetCompactor {
     }
 
     void compact() {
-        for (StateKey key; (key = candidates.pollFirst()) != null; ) {
+        while (!candidates.isEmpty()) {
+            StateKey key = candidates.removeFirst();
             List<Sibling> siblings = context.store.entryOf(key).siblings();
             long ownEndMillis = siblings.stream()
                     .filter(sibling -> sibling.origin().equals(context.sharedOrigin))

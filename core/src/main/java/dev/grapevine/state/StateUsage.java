@@ -14,7 +14,7 @@ final class StateUsage {
 
     private static final int VALUE_OVERHEAD_BYTES = 128; // versions and indexes
     private static final int CHECKPOINT_BYTES = 512; // its entry, and its decoded form
-    private static final int DEADLINE_BYTES = 160;
+    private static final int DEADLINE_BYTES = 32; // in the entry, and in the index
     private static final int LARGE_BYTES = 256 << 10;
 
     private final EntryTable table;

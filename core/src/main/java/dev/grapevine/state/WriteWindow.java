@@ -9,13 +9,15 @@ package dev.grapevine.state;
  */
 final class WriteWindow {
     /** More than is broadcast until a follower counts as silent, so that one which has nothing to pull delays no write. */
-    static final long MIN_BYTES = 256 << 10;
+    static final long INITIAL_BYTES = 256 << 10;
+    /** A choice: 512 small writes, so that a round trip is still worth its cost. */
+    static final long MIN_BYTES = 64 << 10;
 
     private static final int ROUND_TRIPS = 3; // a write waits for the outstanding pull, travels, and is acknowledged
 
     private final long maxBytes;
     private final long queueNanos;
-    private long bytes = MIN_BYTES;
+    private long bytes = INITIAL_BYTES;
     private long roundTripNanos = Long.MAX_VALUE / (2 * ROUND_TRIPS);
     private long delayNanos;
     private long pulledNanos;

@@ -5,11 +5,11 @@ import java.util.TreeMap;
 
 /** Converts a version of a local origin to the bytes that were written after it, and to its age, as far back as the largest window. */
 final class WrittenBytes {
-    private static final long MARK_BYTES = WriteWindow.MIN_BYTES / 16;
+    private static final long MARK_BYTES = WriteWindow.MIN_BYTES / 8;
     // What an update counts for at least, since a follower takes time to apply it, however small it is.
     private static final int MIN_UPDATE_BYTES = 128;
     // And at most, so that small writes do not wait for one large value.
-    private static final long MAX_UPDATE_BYTES = WriteWindow.MIN_BYTES / 4;
+    private static final long MAX_UPDATE_BYTES = WriteWindow.MIN_BYTES / 2;
 
     /** So many bytes were written by this time. */
     private record Mark(long total, long nanos) {}

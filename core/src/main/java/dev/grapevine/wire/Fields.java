@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * a value and returns it unchanged when writing, or returns the decoded, range-checked value when reading. Lengths are
  * checked before anything is allocated.
  *
- * <p>There are only two subclasses, with measuring folded into the writer, because the JIT inlines bimorphic call sites
- * but not megamorphic ones.
+ * <p>Where all three subclasses occur, the JIT calls their methods, instead of inlining them into every field of a message. That
+ * costs a few nanoseconds a field, and saves a new JVM much compiling.
  */
 public abstract sealed class Fields {
     private static final int INITIAL_BYTES = 256;
@@ -561,10 +561,6 @@ public abstract sealed class Fields {
         }
     }
 
-    /**
-     * Only counts. With this third class, the JIT compiles each method once and calls it, instead of inlining the reader's and the
-     * writer's into every field of every message.
-     */
     private static final class Sizer extends Fields {
         private int sizeBytes;
 

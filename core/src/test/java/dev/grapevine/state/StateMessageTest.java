@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.reconcile.ReconcileMessage;
 import dev.grapevine.wire.MalformedPacketException;
@@ -115,7 +116,7 @@ public class StateMessageTest {
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", 7));
         byte[] good = StateMessage.Encoded.of(message).bytes();
         int rejected = 0;
-        for (int i = 0; i < 20_000; i++) {
+        for (int i = 0; i < TestRuns.size(4_000, 20_000); i++) {
             byte[] bad = good.clone();
             for (int flips = 1 + random.nextInt(4); flips > 0; flips--)
                 bad[random.nextInt(bad.length)] = (byte) (random.nextInt(4) == 0 ? 0xFF : random.nextInt(256));

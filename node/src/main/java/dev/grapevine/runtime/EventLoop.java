@@ -64,6 +64,7 @@ public final class EventLoop implements AutoCloseable {
     private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
     private final ConcurrentHashMap<Class<?>, Object> shared = new ConcurrentHashMap<>();
     private final ReentrantLock turn = new ReentrantLock();
+    private final StackProbe stack = new StackProbe();
     private final Consumer<SelectionKey> onReady = this::onReady;
     private final AtomicBoolean asleep = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -211,7 +212,7 @@ public final class EventLoop implements AutoCloseable {
         boolean maySleepOn = false;
         try {
             // Earlier tasks come first. And if a deadline has passed, the loop must find out whether it was paused.
-            if (!open || !inbox.isEmpty() || System.nanoTime() >= wakeNanos) return submit(task);
+            if (!open || !inbox.isEmpty() || System.nanoTime() >= wakeNanos || !stack.hasRoom()) return submit(task);
             task.run();
             writeBatches();
             maySleepOn = !hasWork() && deadlines.nextDeadlineNanos() >= wakeNanos;

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +73,38 @@ class CallerRunsIT {
             Socket socket = server.accept();
             socket.setSoTimeout(10_000);
             return socket;
+        }
+    }
+
+    @Test
+    void aCallerWhoseStackIsNearlyFullLeavesTheStepToTheLoop() throws Exception {
+        AtomicInteger begun = new AtomicInteger();
+        AtomicInteger ended = new AtomicInteger();
+        Runnable step = () -> {
+            begun.incrementAndGet();
+            nest(200);
+            ended.incrementAndGet();
+        };
+        Thread caller = new Thread(null, () -> recurseUntilOverflow(step), "recursion", 256 << 10);
+        caller.start();
+        caller.join();
+        driver.read(() -> true);
+        assertThat(ended.get()).isPositive().isEqualTo(begun.get());
+    }
+
+    private static void nest(int frames) {
+        if (frames > 0) nest(frames - 1);
+    }
+
+    @SuppressWarnings("InfiniteRecursion")
+    private void recurseUntilOverflow(Runnable step) {
+        try {
+            nest(50); // so that the overflow is not in the middle of waking the loop, which has no timer here
+            awaitSleep();
+            loop.runOrSubmit(step);
+            recurseUntilOverflow(step);
+        } catch (StackOverflowError expected) {
+            // The application's own fault.
         }
     }
 

@@ -30,7 +30,10 @@ record Trial(Cluster cluster, Workload workload, int entries) {
                 cluster.askAll(new Audience.Listen(true));
             }
             case BURST -> cluster.askAll(new Audience.Listen(false));
-            case HEAP -> cluster.askAll(new AwaitWrites(0));
+            case HEAP -> {
+                cluster.askAll(new Writes.Open());
+                cluster.askAll(new AwaitWrites(0));
+            }
         }
     }
 

@@ -16,6 +16,14 @@ final class Writes {
     private static final int BYTES = 32;
     private static final int LIVE_KEYS = 10_000; // of each member that deletes its old ones
 
+    /** Opens the map. Infinispan can lose an asynchronous write that is made while another member does so. */
+    record Open() implements Request.Action {
+        @Override
+        public void perform(Worker worker) {
+            worker.peer().map();
+        }
+    }
+
     /** Returns the number of new keys. */
     record Burst(Workload workload, int millis) implements Request<Long> {
         @Override

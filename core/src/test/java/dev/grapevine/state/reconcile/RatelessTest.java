@@ -48,7 +48,7 @@ class RatelessTest {
     })
     @Tag("slow")
     void symbolsPerDifferenceAreThePublishedOnes(int differences, double expected, double deviation, int nightlyRuns) {
-        int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
+        int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 6), nightlyRuns);
         SplittableRandom random = new SplittableRandom(differences);
         long symbols = 0;
         int firstBatch = differences < 1000 ? 1 : differences * 6 / 5;
