@@ -118,7 +118,7 @@ final class Followers {
                 follower.keptUpNanos = context.nowNanos;
             }
             // It had no reason to pull between streams. But one that has ignored the last offer is still silent.
-            if (follower.state != State.PROBE) follower.heardNanos = context.nowNanos;
+            if (follower.state != State.PROBE && follower.state != State.SILENT) follower.heardNanos = context.nowNanos;
             follower.state = State.PROBE;
         }
         return peers;
@@ -150,8 +150,7 @@ final class Followers {
         boolean isAck =
                 (isNear || !isCatchingUp) && !isNew && read.outOfOrderHash() == 0 && read.version() > follower.version;
         if (asksForMore) window.onPull(isAck, context.nowNanos);
-        if (isAck && lag < lagBefore)
-            window.onAck(lagBefore - lag, lagBefore, context.nowNanos - bytes.nanosOf(read.version()));
+        if (isAck && lag < lagBefore) window.onAck(lagBefore - lag, context.nowNanos - bytes.nanosOf(read.version()));
         if (isCatchingUp && isNear) window.widenTo(lag);
         boolean hasRoom = isCatchingUp ? lag <= WriteWindow.INITIAL_BYTES / 2 : lagBefore <= window.bytes() / 2;
         if (hasRoom || isAck && !hasMuchFasterPeer(follower)) follower.keptUpNanos = context.nowNanos;

@@ -216,8 +216,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case Input.SendFailed(Address peer) -> puller.stop(peer);
             default -> {}
         }
-        writes.admit();
         if (input instanceof Input.Tick) tick(node);
+        writes.admit(); // after the due timers, or the tick would consume the one that this sets
         restartGrace.tick();
         expiry.tick();
         limit.announce();

@@ -9,7 +9,7 @@ final class WrittenBytes {
     // What an update counts for at least, since a follower takes time to apply it, however small it is.
     private static final int MIN_UPDATE_BYTES = 128;
     // And at most, so that small writes do not wait for one large value.
-    private static final long MAX_UPDATE_BYTES = WriteWindow.MIN_BYTES / 2;
+    private static final long MAX_UPDATE_BYTES = WriteWindow.INITIAL_BYTES / 2;
 
     /** So many bytes were written by this time. */
     private record Mark(long total, long nanos) {}

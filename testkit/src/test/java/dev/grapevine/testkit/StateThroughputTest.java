@@ -111,13 +111,13 @@ class StateThroughputTest {
         for (int i = 5_900; i < 9_000; i++) writes.add(map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]));
         assertThatThrownBy(writes.getLast()::join).hasMessageContaining("write queue is full");
         cluster.always(
-                "the writer is at most 2 MiB ahead, and nobody fails",
+                "the writer is at most a second ahead, and nobody fails",
                 ofSeconds(30),
-                () -> size(cluster.node(0)) - size(cluster.node(1)) < 2_400
+                () -> size(cluster.node(0)) - size(cluster.node(1)) < 300
                         && cluster.node(1).liveMembers() == 2);
         assertThat(writes).allMatch(CompletableFuture::isDone);
         writes.removeIf(CompletableFuture::isCompletedExceptionally);
-        assertThat(size(cluster.node(1))).isEqualTo(writes.size()).isGreaterThan(7_000);
+        assertThat(size(cluster.node(1))).isEqualTo(writes.size()).isGreaterThan(5_900);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
