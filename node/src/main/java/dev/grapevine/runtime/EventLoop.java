@@ -64,7 +64,6 @@ public final class EventLoop implements AutoCloseable {
     private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
     private final ConcurrentHashMap<Class<?>, Object> shared = new ConcurrentHashMap<>();
     private final ReentrantLock turn = new ReentrantLock();
-    private final StackProbe stack = new StackProbe();
     private final Consumer<SelectionKey> onReady = this::onReady;
     private final AtomicBoolean asleep = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -208,11 +207,12 @@ public final class EventLoop implements AutoCloseable {
      * it could lose its carrier meanwhile, and get none for as long as the application's virtual threads compute.
      */
     boolean runOrSubmit(Runnable task) {
-        if (!isAsleep() || Thread.currentThread().isVirtual() || !turn.tryLock()) return submit(task);
+        if (!isAsleep() || Thread.currentThread().isVirtual() || !StackProbe.hasRoom() || !turn.tryLock())
+            return submit(task);
         boolean maySleepOn = false;
         try {
             // Earlier tasks come first. And if a deadline has passed, the loop must find out whether it was paused.
-            if (!open || !inbox.isEmpty() || System.nanoTime() >= wakeNanos || !stack.hasRoom()) return submit(task);
+            if (!open || !inbox.isEmpty() || System.nanoTime() >= wakeNanos) return submit(task);
             task.run();
             writeBatches();
             maySleepOn = !hasWork() && deadlines.nextDeadlineNanos() >= wakeNanos;

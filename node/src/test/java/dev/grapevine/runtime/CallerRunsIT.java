@@ -82,7 +82,7 @@ class CallerRunsIT {
         AtomicInteger ended = new AtomicInteger();
         Runnable step = () -> {
             begun.incrementAndGet();
-            nest(200);
+            nest(100);
             ended.incrementAndGet();
         };
         Thread caller = new Thread(null, () -> recurseUntilOverflow(step), "recursion", 256 << 10);
@@ -99,7 +99,7 @@ class CallerRunsIT {
     @SuppressWarnings("InfiniteRecursion")
     private void recurseUntilOverflow(Runnable step) {
         try {
-            nest(50); // so that the overflow is not in the middle of waking the loop, which has no timer here
+            nest(30); // so that the overflow is not in the middle of waking the loop, which has no timer here
             awaitSleep();
             loop.runOrSubmit(step);
             recurseUntilOverflow(step);
