@@ -167,6 +167,12 @@ final class Followers {
         return false;
     }
 
+    /** Notes that this node has not been running. Its followers were not silent then. */
+    void onResume(long pauseNanos) {
+        for (Follower follower : followers.values())
+            follower.heardNanos += Math.min(pauseNanos, context.nowNanos - follower.heardNanos);
+    }
+
     /** Returns the followers that are pulling an origin, so that they acknowledge its writes without being asked. */
     List<Address> pulling(Origin origin) {
         List<Address> peers = new ArrayList<>();

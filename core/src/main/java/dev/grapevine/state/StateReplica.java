@@ -243,6 +243,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     private void onResume(long pauseNanos) {
         context.members.onResume(pauseNanos, context.nowNanos);
         counterWriter.onResume(pauseNanos);
+        followers.onResume(pauseNanos);
     }
 
     private void spreadWrites(ProtocolContext node) {

@@ -65,6 +65,13 @@ class FollowersTest {
     }
 
     @Test
+    void itIsNotSilentWhileTheWriterIsPaused() {
+        writer.nowNanos += 2 * SECOND;
+        followers.onResume(2 * SECOND);
+        assertThat(followers.allowedBytes()).isZero();
+    }
+
+    @Test
     void itIsNotSilentWhileItsPullWaitsForTheBandwidthLimit() {
         outbox.pullsAwaitBudget = true;
         writer.nowNanos += 2 * SECOND;
