@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcceptedWrites {
 
+    // A replaced write never travels, so it needs no credit. This bounds what is acknowledged and not applied all the
+    // same.
+    private static final long MAX_REPLACED_BYTES = 8 << 20;
+
     private record Slot(Update update, long sequence, long atNanos) {}
 
     /** A collection that the batch writes to. */
@@ -39,6 +43,7 @@ final class AcceptedWrites {
     private volatile boolean isTaken;
     private long sequence;
     private long bytes;
+    private long replacedBytes;
 
     AcceptedWrites(StateStore store) {
         this.store = store;
@@ -61,10 +66,8 @@ final class AcceptedWrites {
      */
     boolean add(StateKey key, Update update, long nowNanos, long room, List<AcceptedWrites> unapplied) {
         Slot old = slots.get(key);
-        // A replaced write keeps half of its credit. That bounds what is acknowledged and not applied,
-        // and lets throughput fall gradually with the number of keys, not at once where they stop fitting a batch.
-        long growth = update.queuedBytes() - (old == null ? 0 : old.update.queuedBytes() / 2);
-        if (growth > room) return false;
+        long growth = Math.max(0, update.queuedBytes() - (old == null ? 0 : old.update.queuedBytes()));
+        if (growth > room || isFull()) return false;
         Update merged = update;
         if (old != null && old.update instanceof Increment earlier && update instanceof Increment later) {
             long sum = earlier.delta() + later.delta();
@@ -76,6 +79,7 @@ final class AcceptedWrites {
         slots.put(key, new Slot(merged, sequence++, nowNanos));
         if (update instanceof StateCommand.Write write) count(write, previous);
         bytes += growth;
+        if (old != null) replacedBytes += old.update.queuedBytes();
         return true;
     }
 
@@ -94,6 +98,11 @@ final class AcceptedWrites {
         if (keys == 0) return;
         totalChange.add(keys);
         if (!Namespaces.isHidden(key)) part.sizeChange.add(keys);
+    }
+
+    /** Returns whether it has coalesced so many writes that the next must wait for the machine. */
+    boolean isFull() {
+        return replacedBytes >= MAX_REPLACED_BYTES;
     }
 
     /** Returns how this changes the number of all keys with a value. */

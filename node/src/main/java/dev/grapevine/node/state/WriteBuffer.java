@@ -97,6 +97,7 @@ public final class WriteBuffer {
                 || driver.closed().isDone()) return null;
         long room = machine.writeCredit(key) - acceptedBytes - data.bytes - control.bytes;
         if (accepting != null && add(accepting, key, update, nowNanos, room)) return accepting;
+        if (accepting != null && accepting.isFull()) return null;
         AcceptedWrites batch = new AcceptedWrites(machine.store());
         if (!add(batch, key, update, nowNanos, room)) return null;
         accepting = batch;
