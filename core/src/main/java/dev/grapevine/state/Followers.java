@@ -151,7 +151,7 @@ final class Followers {
                 (isNear || !isCatchingUp) && !isNew && read.outOfOrderHash() == 0 && read.version() > follower.version;
         if (asksForMore) window.onPull(isAck, context.nowNanos);
         if (isAck && lag < lagBefore) window.onAck(lagBefore - lag, context.nowNanos - bytes.nanosOf(read.version()));
-        if (isCatchingUp && isNear) window.widenTo(lag);
+        if (isCatchingUp && isNear) window.excuse(lag);
         boolean hasRoom = isCatchingUp ? lag <= WriteWindow.INITIAL_BYTES / 2 : lagBefore <= window.bytes() / 2;
         if (hasRoom || isAck && !hasMuchFasterPeer(follower)) follower.keptUpNanos = context.nowNanos;
 

@@ -19,6 +19,7 @@ final class WriteWindow {
     private final long maxBytes;
     private final long queueNanos;
     private long bytes = INITIAL_BYTES;
+    private long excusedBytes;
     private long delayNanos;
     private long pulledNanos = NEVER;
     private long gapNanos = NEVER; // between the last two pulls
@@ -31,7 +32,7 @@ final class WriteWindow {
     }
 
     long bytes() {
-        return bytes;
+        return Math.min(maxBytes, bytes + excusedBytes);
     }
 
     /** Returns how long the last acknowledged write has taken. */
@@ -39,9 +40,12 @@ final class WriteWindow {
         return delayNanos;
     }
 
-    /** Makes room for a backlog that built up while no write waited, so that writes slow down for it but do not stop. */
-    void widenTo(long backlogBytes) {
-        bytes = Math.clamp(backlogBytes + MIN_BYTES, bytes, maxBytes);
+    /**
+     * Makes room for a backlog that built up while no write waited. Half of each ack pays it off, so that writes slow down for it
+     * but do not stop.
+     */
+    void excuse(long backlogBytes) {
+        excusedBytes = backlogBytes;
     }
 
     /** Notes a pull that asks for more, and whether it acknowledges anything. Then a round trip has passed since the last one. */
@@ -54,9 +58,10 @@ final class WriteWindow {
     /** Adapts to an ack for so many bytes, of which the last were written this long ago. */
     void onAck(long ackedBytes, long ageNanos) {
         delayNanos = ageNanos;
+        excusedBytes = Math.max(0, excusedBytes - ackedBytes / 2);
         if (roundTripNanos == NEVER) return;
         double targetNanos = queueNanos + ROUND_TRIPS * (double) roundTripNanos;
-        double discounted = bytes * Math.min(1, targetNanos / (ageNanos + 1));
+        double discounted = bytes * (excusedBytes > 0 ? 1 : Math.min(1, targetNanos / (ageNanos + 1)));
         bytes = Math.clamp((long) Math.max(discounted, ackedBytes * targetNanos / (gapNanos + 1)), MIN_BYTES, maxBytes);
     }
 }

@@ -39,6 +39,7 @@ class MessageSamplesTest {
             "dev.grapevine.state.StateMessage$Encoded",
             "dev.grapevine.transport.engine.Encoded",
             "dev.grapevine.transport.engine.TypedMessage",
+            "dev.grapevine.transport.engine.TypedMessage$Measured",
             "dev.grapevine.wire.Handshake");
 
     private record Sample(String format, String hex, List<String> values) {
