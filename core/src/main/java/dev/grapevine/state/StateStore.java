@@ -119,7 +119,7 @@ public final class StateStore {
         return collector.tombstones();
     }
 
-    /** Returns a hash that is equal on stores with the same visible values and LWW deletes. After a change it visits all entries. */
+    /** Returns a hash that is equal on stores with the same visible values and LWW deletes. */
     public long contentHash() {
         return visible.contentHash();
     }

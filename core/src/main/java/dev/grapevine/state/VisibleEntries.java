@@ -19,7 +19,6 @@ final class VisibleEntries {
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // node state of ended processes
     private long contentHash;
     private long deletesHash; // their part of it
-    private boolean hasHashes = true; // only simulations ask for them
 
     private volatile int keysWithValue;
 
@@ -34,24 +33,11 @@ final class VisibleEntries {
     }
 
     long contentHash() {
-        updateHashes();
         return contentHash;
     }
 
     long valuesHash() {
-        updateHashes();
         return contentHash ^ deletesHash;
-    }
-
-    private void updateHashes() {
-        if (hasHashes) return;
-        hasHashes = true;
-        contentHash = 0;
-        deletesHash = 0;
-        table.forEach(namespace -> !namespace.equals(Checkpoint.NAMESPACE), (key, entry) -> {
-            contentHash ^= entry.contentHash(key);
-            if (entry.isDelete()) deletesHash ^= entry.contentHash(key);
-        });
     }
 
     /** Returns the visible entry, unless it belongs to an ended process; {@link Entry#ABSENT} for none. */
@@ -84,7 +70,10 @@ final class VisibleEntries {
         if (before.hasValue() != after.hasValue() && !Namespaces.isAnnouncement(key))
             keysWithValue = size() + (after.hasValue() ? 1 : -1); // there is only one writer
         if (before.hasSiblingsOf(after) && (!hasDeadline || before.hasLiveSiblingsOf(after))) return;
-        hasHashes = false;
+        long hashBefore = before.contentHash(key);
+        long hashAfter = after.contentHash(key);
+        contentHash ^= hashBefore ^ hashAfter;
+        deletesHash ^= (before.isDelete() ? hashBefore : 0) ^ (after.isDelete() ? hashAfter : 0);
 
         changes.add(new Changed(key, before, after));
     }
