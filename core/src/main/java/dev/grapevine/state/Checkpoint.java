@@ -35,7 +35,7 @@ record Checkpoint(
     static final String NAMESPACE = "h";
 
     static boolean isKey(StateKey key) {
-        return Namespaces.hasType(key.namespace(), 'h') && key.namespace().length() == 1;
+        return key.namespace().equals(NAMESPACE);
     }
 
     StateKey key() {

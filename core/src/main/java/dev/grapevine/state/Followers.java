@@ -58,7 +58,6 @@ final class Followers {
         State state = State.CATCH_UP;
         long version; // where its window starts
         long heardNanos;
-
         long keptUpNanos; // when it last held up no write, or was about as fast as the others
 
         Follower(long origin) {

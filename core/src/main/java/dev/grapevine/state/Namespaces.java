@@ -115,7 +115,7 @@ public final class Namespaces {
         return hasType(namespace, 'c');
     }
 
-    static boolean hasType(String namespace, char type) {
+    private static boolean hasType(String namespace, char type) {
         return !namespace.isEmpty() && namespace.charAt(0) == type;
     }
 

@@ -85,7 +85,7 @@ public record StateSettings(
         return (long) (bytes * 1e9 / Math.min(bytesPerSecond, MAX_GOSSIP_BYTES_PER_SECOND));
     }
 
-    /** Returns the largest {@link WriteWindow}: two of their largest pulls, and more with a large heap. */
+    /** Returns the largest {@link WriteWindow}: two of the largest pulls, and more with a large heap. */
     long writeWindowBytes() {
         return Math.max(2L * PullWindow.MAX_BYTES, maxBytes / 64);
     }

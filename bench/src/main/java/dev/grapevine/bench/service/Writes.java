@@ -16,7 +16,7 @@ final class Writes {
     private static final int BYTES = 32;
     private static final int LIVE_KEYS = 10_000; // of each member that deletes its old ones
 
-    /** Opens the map. Infinispan can lose an asynchronous write that is made while another member does so. */
+    /** Opens the map. All members do so before any writes, or one of Infinispan may never see a write. */
     record Open() implements Request.Action {
         @Override
         public void perform(Worker worker) {
