@@ -28,6 +28,7 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-test</artifactId><version>${project.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
   <build>
