@@ -20,6 +20,9 @@ final class Shrinker {
 
         /** Returns the faults of the last run, including skipped ones. */
         List<String> faults();
+
+        /** Returns what happened in the last run. */
+        List<String> timeline();
     }
 
     private final Class<?> test;
@@ -28,20 +31,22 @@ final class Shrinker {
     private Trial smallest;
     private Throwable failure;
     private List<String> faults;
+    private List<String> timeline;
     private int attempts;
 
-    Shrinker(Class<?> test, Trial trial, Throwable failure, List<String> faults, Runner runner) {
+    Shrinker(Class<?> test, Trial trial, Throwable failure, Runner runner) {
         this.test = test;
         this.runner = runner;
         this.smallest = trial;
         this.failure = failure;
-        this.faults = List.copyOf(faults);
+        this.faults = List.copyOf(runner.faults());
+        this.timeline = runner.timeline();
     }
 
     /** Shrinks until no smaller trial fails, or the attempt or time limit is reached. */
-    void run() {
+    void run(int minNodes) {
         for (int step = smallest.nodes() / 2; step > 0; ) {
-            if (smallest.nodes() - step >= 1 && tryShrink(smallest.with(smallest.nodes() - step))) {
+            if (smallest.nodes() - step >= minNodes && tryShrink(smallest.with(smallest.nodes() - step))) {
                 step = Math.min(step, smallest.nodes() / 2);
                 continue;
             }
@@ -63,6 +68,10 @@ final class Shrinker {
         return faults;
     }
 
+    List<String> timeline() {
+        return timeline;
+    }
+
     int attempts() {
         return attempts;
     }
@@ -77,6 +86,7 @@ final class Shrinker {
         smallest = trial;
         failure = thrown;
         faults = List.copyOf(runner.faults());
+        timeline = runner.timeline();
         return true;
     }
 

@@ -18,6 +18,7 @@ import dev.grapevine.stack.ProtocolSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +52,8 @@ public final class SimulatedCluster implements AutoCloseable {
     private final List<VirtualHost> hosts = new ArrayList<>();
     private final List<Grapevine> nodes = new ArrayList<>(); // the latest process of each host
     private final List<Deployment<?>> deployments = new ArrayList<>();
+    private final Map<Integer, SimulatedProcess> processes = new HashMap<>(); // the latest of each host; never iterated
+    private @Nullable Consumer<SimulatedProcess> main;
     private IntFunction<Grapevine.Builder> settings;
     private IntFunction<IpStack> ipStacks = index -> IpStack.IPV4;
     private UnaryOperator<NodeSettings> adjustment = UnaryOperator.identity();
@@ -64,13 +67,25 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     private SimulatedCluster(int size, VirtualNetwork network, IntFunction<Grapevine.Builder> settings) {
+        this(network, settings);
         if (size < 1) throw new IllegalArgumentException("nodes must be at least 1: " + size);
+        for (int i = 0; i < size; i++) add();
+    }
+
+    private SimulatedCluster(VirtualNetwork network, IntFunction<Grapevine.Builder> settings) {
         this.network = network;
         this.simulation = network.simulation();
         this.time = network.time();
         this.settings = settings;
         network.onClose(this::terminateAll);
-        for (int i = 0; i < size; i++) add();
+    }
+
+    /** Returns a cluster in which nothing runs until {@link #launch}. */
+    static SimulatedCluster ofIdleHosts(Trial trial) {
+        SimulatedCluster cluster =
+                new SimulatedCluster(new VirtualNetwork(trial.seed(), trial.without()), settings(Profile.LAN));
+        for (int i = 0; i < trial.nodes(); i++) cluster.addHost();
+        return cluster;
     }
 
     /**
@@ -261,11 +276,30 @@ public final class SimulatedCluster implements AutoCloseable {
         return deployment;
     }
 
+    /**
+     * Restarts all nodes as parts of an application that starts its node itself, which replaces the {@link #settings}. This is for
+     * frameworks; {@link #deploy} is simpler. It returns when all nodes have started, while the main methods may still wait.
+     *
+     * @param main runs for each process, also a later one, and must call {@link SimulatedProcess#startNode}. It may wait, and
+     *     an exception fails the test
+     */
+    public void launch(Consumer<SimulatedProcess> main) {
+        this.main = main;
+        terminateAll();
+        for (int i = 0; i < hosts.size(); i++) boot(i);
+    }
+
     private Grapevine boot(int index) {
+        if (main == null) return boot(index, settings.apply(index));
+        SimulatedProcess process = new SimulatedProcess(index, time, hosts.get(index), builder -> boot(index, builder));
+        if (processes.put(index, process) instanceof SimulatedProcess earlier) earlier.exit();
+        return process.run(main);
+    }
+
+    private Grapevine boot(int index, Grapevine.Builder builder) {
         if (index < nodes.size()) for (Deployment<?> deployment : deployments) deployment.forget(nodes.get(index));
         hosts.get(index).adjustment = adjustment;
         hosts.get(index).simulatesDisk = simulatesDisks;
-        Grapevine.Builder builder = settings.apply(index);
         seedProvider.ifPresent(builder::seedProvider);
         for (int i = 0, left = seedProvider.isPresent() ? 0 : SEEDS; i < hosts.size() && left > 0; i++) {
             if (i == index) continue;
@@ -289,6 +323,7 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     private void terminate(int index) {
+        if (processes.get(index) instanceof SimulatedProcess process) process.exit();
         VirtualDriver driver = hosts.get(index).driver();
         if (driver != null) driver.markCrashed();
         nodes.get(index).kill();
@@ -429,7 +464,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Resumes a paused node. */
     public void resume(int index) {
-        checkIndex(index);
+        if (host(index).state() == Host.State.PAUSED) note(node(index).name() + " resumes");
         simulation.resume(hosts.get(index).host());
     }
 
@@ -590,7 +625,10 @@ public final class SimulatedCluster implements AutoCloseable {
     private Fault cut(String description, Partition cut, Partition.Scope scope) {
         if (!fault(description)) return Fault.skipped();
         simulation.network().partition(cut, scope);
-        return new Fault(() -> simulation.network().heal(cut));
+        return new Fault(() -> {
+            note("healed: " + description);
+            simulation.network().heal(cut);
+        });
     }
 
     /** Sets the UDP packet loss probability, {@code 0..1}. */
@@ -614,6 +652,11 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     // ---- other ----
+
+    /** Adds an event to the timeline that a failure prints. It shows all faults, and the last 50 of these events. */
+    public void note(String description) {
+        network.note(description);
+    }
 
     /** Returns the seed of this run. */
     public long seed() {
@@ -659,6 +702,14 @@ public final class SimulatedCluster implements AutoCloseable {
         }
         for (String fault : faults()) text.append("\n  fault ").append(fault);
         return text.toString();
+    }
+
+    List<String> timeline() {
+        return network.timeline();
+    }
+
+    boolean isStuck() {
+        return time.isStuck();
     }
 
     List<String> faults() {

@@ -48,6 +48,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private TracedFuture.Contexts contexts = TracedFuture.Contexts.NONE;
     private boolean crashed;
+    private boolean freezesAtCrash;
     private boolean stopped; // set before pending futures fail, since their dependent stages may send commands
 
     VirtualDriver(
@@ -297,7 +298,16 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     /** Marks the process as crashed: its callbacks neither start nor resume. */
     void markCrashed() {
         crashed = true;
-        time.onCrash(this);
+        if (!freezesAtCrash) time.onCrash(this);
+    }
+
+    void freezeAtCrash() {
+        freezesAtCrash = true;
+    }
+
+    @Override
+    public boolean freezesAtCrash() {
+        return freezesAtCrash;
     }
 
     @Override

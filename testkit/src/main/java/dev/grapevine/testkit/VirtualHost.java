@@ -14,6 +14,7 @@ import dev.grapevine.runtime.TlsCredentials;
 import dev.grapevine.sim.BootContext;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.IpStack;
 import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.sim.scenario.SimulatedTls;
@@ -22,6 +23,7 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.store.SimulatedStorage;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.ProcessSecret;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A simulated host, which runs one process at a time. */
 final class VirtualHost implements Environment, Binding, MachineFactory, SimulatedCertificates {
+    private static final Duration NEVER = Duration.ofDays(36_500);
     private static final long HANDSHAKE_NANOS = 6_000_000; // for the cryptography of TLS
 
     private final Simulation simulation;
@@ -60,7 +63,9 @@ final class VirtualHost implements Environment, Binding, MachineFactory, Simulat
         this.time = time;
         this.shared = shared;
         this.random = random;
-        this.host = simulation.add(this);
+        // It boots when a node starts on it, for which a main method may take its time.
+        this.host =
+                simulation.add(IpStack.IPV4.addresses(simulation.hosts().size()).getFirst(), this, NEVER);
     }
 
     Host host() {

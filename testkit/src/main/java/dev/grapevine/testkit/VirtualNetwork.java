@@ -20,6 +20,11 @@ final class VirtualNetwork {
     /** Hosts are numbered from 0, so addresses from here on are free. */
     private static final int FIRST_SPARE_ADDRESS = 1 << 23;
 
+    /** The timeline keeps all faults, and this many of the latest notes: about a screen. */
+    private static final int MAX_NOTES = 50;
+
+    private record Entry(String text, boolean isNote) {}
+
     private final Simulation simulation;
     private final VirtualTime time;
     private final Map<Class<?>, Object> shared = new HashMap<>(); // never iterated
@@ -27,6 +32,8 @@ final class VirtualNetwork {
     private final SplittableGenerator random;
     private final List<VirtualHost> hosts = new ArrayList<>();
     private final List<String> faults = new ArrayList<>();
+    private final List<Entry> timeline = new ArrayList<>();
+    private int notes;
     private final Set<Integer> without;
     private final List<Runnable> closeActions = new ArrayList<>();
     private int nextSpareAddress = FIRST_SPARE_ADDRESS;
@@ -71,7 +78,22 @@ final class VirtualNetwork {
         int index = faults.size();
         boolean injected = !without.contains(index);
         faults.add("#" + index + " at " + seconds() + ": " + description + (injected ? "" : " (skipped)"));
+        if (injected) timeline.add(new Entry(faults.getLast(), false));
         return injected;
+    }
+
+    void note(String description) {
+        if (++notes > MAX_NOTES)
+            timeline.remove(timeline.stream().filter(Entry::isNote).findFirst().orElseThrow());
+        timeline.add(new Entry("   at " + seconds() + ": " + description, true));
+    }
+
+    List<String> timeline() {
+        List<String> lines = new ArrayList<>();
+        if (notes > MAX_NOTES)
+            lines.add("   (without the first " + (notes - MAX_NOTES) + " events that are not faults)");
+        for (Entry entry : timeline) lines.add(entry.text());
+        return lines;
     }
 
     List<String> faults() {
@@ -87,6 +109,7 @@ final class VirtualNetwork {
     }
 
     void close() {
+        if (time.isStuck()) return; // any thread that went on would run beside the one that is blocked
         closeActions.forEach(Runnable::run);
         time.close();
     }

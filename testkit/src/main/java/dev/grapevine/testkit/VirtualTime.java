@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -26,6 +27,9 @@ final class VirtualTime {
     /** The timeout for the waits of the test that specify none. A callback may wait for ever. */
     private static final Duration DEFAULT_TIMEOUT = Duration.ofHours(1);
 
+    /** How long the running thread may be blocked in real time. Nothing but a real disk has a reason to block it at all. */
+    private static final Duration STUCK_TIMEOUT = Duration.ofSeconds(30);
+
     private static final ExecutorService THREADS = new ThreadPoolExecutor(
             0,
             Integer.MAX_VALUE,
@@ -38,6 +42,11 @@ final class VirtualTime {
     interface Process {
         /** Returns whether the process has crashed, after which none of its code runs. */
         boolean hasCrashed();
+
+        /** Returns whether its waiting callbacks are unwound only at the end of the run, instead of at a crash. */
+        default boolean freezesAtCrash() {
+            return false;
+        }
 
         /** Returns whether the process is paused, during which none of its code runs. */
         boolean isPaused();
@@ -109,6 +118,9 @@ final class VirtualTime {
     private @Nullable Throwable failure; // thrown by a callback or machine; rethrown in the test
     private long nextSequence;
     private boolean closed;
+    private final Thread testThread = Thread.currentThread();
+    private volatile long callbacks; // written only by the running thread
+    private volatile boolean isStuck;
 
     VirtualTime(Simulation simulation) {
         this.simulation = simulation;
@@ -191,14 +203,16 @@ final class VirtualTime {
     }
 
     private boolean block(Wait wait, @Nullable Duration limit) {
-        if (wait.process != null && (closed || wait.process.hasCrashed())) throw new ProcessCrashed();
+        if (isStuck) throw new IllegalStateException("the simulation is stuck");
+        if (wait.process != null && (closed || (wait.process.hasCrashed() && !wait.process.freezesAtCrash())))
+            throw new ProcessCrashed();
         if (limit != null) setTimeout(wait, limit);
         wait.interrupted = Thread.interrupted(); // before another thread steps, which would race with this one
         waits.add(wait);
         wake(wait);
         THREADS.execute(this::run);
         try {
-            wait.turn.acquire();
+            awaitTurn(wait);
         } catch (InterruptedException e) {
             wait.interrupted = true;
             wait.turn.acquireUninterruptibly();
@@ -218,6 +232,41 @@ final class VirtualTime {
                     "interrupted at " + Duration.ofNanos(simulation.nowNanos()) + " of virtual time");
         }
         return wait.holds;
+    }
+
+    /** The test's thread meanwhile looks out for a callback that waits in real time for code that cannot run before it. */
+    private void awaitTurn(Wait wait) throws InterruptedException {
+        if (!wait.thread.equals(testThread)) {
+            wait.turn.acquire();
+            return;
+        }
+        long seen = callbacks;
+        for (long seconds = 0; !wait.turn.tryAcquire(1, TimeUnit.SECONDS); seen = callbacks) {
+            Thread thread = running;
+            Thread.State state = thread.getState();
+            boolean isBlocked = callbacks == seen && (state == Thread.State.BLOCKED || state == Thread.State.WAITING);
+            seconds = isBlocked ? seconds + 1 : 0;
+            if (seconds < STUCK_TIMEOUT.toSeconds()) continue;
+            isStuck = true;
+            Throwable where = new Throwable("the blocked thread");
+            where.setStackTrace(thread.getStackTrace());
+            throw new AssertionError(
+                    "the simulation is stuck: for " + seconds
+                            + " s of real time a callback has been blocked on a lock or a"
+                            + " future that is not a node's. Do not wait for the cluster while you hold a monitor, and use"
+                            + " node.newFuture() or cluster.await",
+                    where);
+        }
+    }
+
+    boolean isStuck() {
+        return isStuck;
+    }
+
+    /** Makes the rest of the running callback code of this process. */
+    void continueAs(Process process) {
+        check();
+        currentProcess = process;
     }
 
     /** Runs a callback of a process, or of the test, after a delay. The callback may wait. */
@@ -272,8 +321,10 @@ final class VirtualTime {
     }
 
     /** Runs a callback now. An exception from the callback fails the test. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread runs at a time
     private void call(Process process, String description, Runnable callback) {
         if (process.hasCrashed()) return;
+        callbacks++;
         Process before = currentProcess;
         currentProcess = process;
         try {
@@ -281,7 +332,7 @@ final class VirtualTime {
         } catch (ProcessCrashed crashed) {
             // its process crashed, so there is nothing to report
         } catch (Throwable error) {
-            if (!process.hasCrashed() && failure == null)
+            if (!Objects.requireNonNullElse(currentProcess, process).hasCrashed() && failure == null)
                 failure = new AssertionError(description + " threw " + error, error);
         } finally {
             currentProcess = before;
@@ -315,6 +366,8 @@ final class VirtualTime {
             Process process = wait.process;
             if (wait.isEvaluating) {
                 i++;
+            } else if (process != null && process.hasCrashed() && !wait.isAbandoned) {
+                putToSleep(wait);
             } else if (process != null && process.isPaused() && !wait.isAbandoned) {
                 putToSleep(wait);
                 process.setTimer(Duration.ZERO, () -> wake(wait));
