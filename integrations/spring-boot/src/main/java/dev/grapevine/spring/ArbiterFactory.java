@@ -46,6 +46,16 @@ final class ArbiterFactory {
         return chosen.stream().findAny();
     }
 
+    /** Returns whether the application asks for an arbiter, without creating it. Kubernetes seeds count as the only ones. */
+    boolean isConfigured() {
+        ArbiterProperties properties = context.getBean(ArbiterProperties.class);
+        Jdbc jdbc = properties.jdbc();
+        Kubernetes leases = properties.kubernetes();
+        return context.getBeanNamesForType(Arbiter.class).length > 0
+                || (jdbc != null && !Boolean.FALSE.equals(jdbc.enabled()))
+                || (leases == null ? pods != null : !Boolean.FALSE.equals(leases.enabled()));
+    }
+
     private Arbiter jdbc(DataSource dataSource, Jdbc properties) {
         // Clusters of one name that have their own tables of seeds must not meet in that of the arbiter.
         SeedProviderProperties.Jdbc seeds =

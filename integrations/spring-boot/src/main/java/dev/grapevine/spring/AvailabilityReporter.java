@@ -2,11 +2,10 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import dev.grapevine.Subscription;
+import java.time.Duration;
+import java.util.List;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -21,9 +20,11 @@ import org.springframework.context.SmartLifecycle;
 final class AvailabilityReporter implements SmartLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(AvailabilityReporter.class);
 
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
     private final Grapevine node;
     private final ApplicationContext context;
-    private volatile @Nullable ScheduledExecutorService timer; // not the node's, which stops with it
+    private volatile List<Subscription> timers = List.of();
 
     AvailabilityReporter(Grapevine node, ApplicationContext context) {
         this.node = node;
@@ -35,23 +36,19 @@ final class AvailabilityReporter implements SmartLifecycle {
         ApplicationAvailability availability =
                 context.getBeanProvider(ApplicationAvailability.class).getIfAvailable();
         if (availability == null) return;
-        // A thread for each, since a listener of the one may wait for a node that has stalled.
-        timer = Executors.newScheduledThreadPool(
-                2, Thread.ofPlatform().daemon().name("grapevine-availability").factory());
-        timer.scheduleWithFixedDelay(
-                () -> report(availability, NodeHealth::isLive, LivenessState.CORRECT, LivenessState.BROKEN),
-                1,
-                1,
-                TimeUnit.SECONDS);
-        timer.scheduleWithFixedDelay(
-                () -> report(
-                        availability,
-                        NodeHealth::isReady,
-                        ReadinessState.ACCEPTING_TRAFFIC,
-                        ReadinessState.REFUSING_TRAFFIC),
-                1,
-                1,
-                TimeUnit.SECONDS);
+        // A timer for each, since a listener of the one may wait for a node that has stalled.
+        NodeThreads threads = new NodeThreads(node);
+        timers = List.of(
+                threads.every(
+                        INTERVAL,
+                        () -> report(availability, NodeHealth::isLive, LivenessState.CORRECT, LivenessState.BROKEN)),
+                threads.every(
+                        INTERVAL,
+                        () -> report(
+                                availability,
+                                NodeHealth::isReady,
+                                ReadinessState.ACCEPTING_TRAFFIC,
+                                ReadinessState.REFUSING_TRAFFIC)));
     }
 
     private void report(
@@ -79,13 +76,12 @@ final class AvailabilityReporter implements SmartLifecycle {
 
     @Override
     public void stop() {
-        ScheduledExecutorService running = timer;
-        timer = null;
-        if (running != null) running.shutdown();
+        timers.forEach(Subscription::close);
+        timers = List.of();
     }
 
     @Override
     public boolean isRunning() {
-        return timer != null;
+        return !timers.isEmpty();
     }
 }

@@ -83,11 +83,12 @@ class DiscoveryAutoConfiguration {
     @Bean
     @Fallback
     DiscoveryEvents grapevineDiscoveryEvents(
+            Grapevine node,
             ServiceCatalog catalog,
             ServiceRegistrar registrar,
             LocalRegistration own,
             ApplicationEventPublisher publisher) {
-        return new DiscoveryEvents(catalog, registrar, own, publisher);
+        return new DiscoveryEvents(node, catalog, registrar, own, publisher);
     }
 
     @Configuration(proxyBeanMethods = false)

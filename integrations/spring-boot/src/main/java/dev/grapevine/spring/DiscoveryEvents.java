@@ -1,9 +1,7 @@
 package dev.grapevine.spring;
 
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import dev.grapevine.Grapevine;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -18,33 +16,38 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Publishes Spring Cloud's events while the application runs. Gateway rebuilds its routes on a {@link HeartbeatEvent},
- * which here follows changes and no timer. That may be slow, so events have a thread of their own, and all changes
+ * which here follows changes and no timer. That may be slow, so events are published in the background, one at a time, and all changes
  * since the last one share the next.
  */
 final class DiscoveryEvents implements AutoServiceRegistration, SmartLifecycle, DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(DiscoveryEvents.class);
-    private static final long COALESCE_MILLIS = 100;
+    private static final Duration COALESCE_TIME = Duration.ofMillis(100);
 
-    private final ScheduledExecutorService thread = new ScheduledThreadPoolExecutor(
-            1,
-            Thread.ofPlatform().daemon().name("grapevine-discovery-events").factory(),
-            new ThreadPoolExecutor.DiscardPolicy());
+    private final NodeThreads threads;
+    private final NodeLock publishing;
     private final AtomicBoolean hasChanged = new AtomicBoolean();
     private final ApplicationEventPublisher publisher;
     private final AtomicLong version = new AtomicLong();
     private volatile boolean isRunning;
+    private volatile boolean isDestroyed;
 
     DiscoveryEvents(
-            ServiceCatalog catalog, ServiceRegistrar registrar, Registration own, ApplicationEventPublisher publisher) {
+            Grapevine node,
+            ServiceCatalog catalog,
+            ServiceRegistrar registrar,
+            Registration own,
+            ApplicationEventPublisher publisher) {
+        this.threads = new NodeThreads(node);
+        this.publishing = new NodeLock(node);
         this.publisher = publisher;
         catalog.onChange(() -> {
             if (!hasChanged.getAndSet(true)) scheduleHeartbeat();
         });
-        registrar.onRegistered(() -> thread.execute(() -> publish(new InstanceRegisteredEvent<>(this, own))));
+        registrar.onRegistered(() -> publishing.run(() -> publish(new InstanceRegisteredEvent<>(this, own))));
     }
 
     private void scheduleHeartbeat() {
-        thread.schedule(this::publishHeartbeat, COALESCE_MILLIS, TimeUnit.MILLISECONDS);
+        threads.after(COALESCE_TIME, () -> publishing.run(this::publishHeartbeat));
     }
 
     private void publishHeartbeat() {
@@ -53,7 +56,7 @@ final class DiscoveryEvents implements AutoServiceRegistration, SmartLifecycle, 
 
     private void publish(Object event) {
         try {
-            publisher.publishEvent(event);
+            if (!isDestroyed) publisher.publishEvent(event);
         } catch (RuntimeException e) {
             LOG.warn("A listener of {} has failed", event.getClass().getSimpleName(), e);
         }
@@ -77,6 +80,6 @@ final class DiscoveryEvents implements AutoServiceRegistration, SmartLifecycle, 
 
     @Override
     public void destroy() {
-        thread.shutdownNow();
+        isDestroyed = true;
     }
 }

@@ -50,8 +50,8 @@ class GrapevineAutoConfiguration {
     }
 
     @Bean
-    RunningWork grapevineRunningWork(ConfigurableApplicationContext context) {
-        return new RunningWork(context);
+    RunningWork grapevineRunningWork(Grapevine node, ConfigurableApplicationContext context) {
+        return new RunningWork(node, context);
     }
 
     @Bean
@@ -82,7 +82,7 @@ class GrapevineAutoConfiguration {
                 node,
                 new LocalService(properties.service(), registration, context.getEnvironment()),
                 registration,
-                new ActuatorHealth(context, registration.healthCheckTimeout()));
+                new ActuatorHealth(node, context, registration.healthCheckTimeout()));
         boolean hasDirectory = new NodeProperties(context.getEnvironment())
                 .find(SettingTable.DATA_DIRECTORY)
                 .isPresent();

@@ -16,10 +16,12 @@ import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
 final class GrapevineServiceRegistry implements ServiceRegistry<Registration> {
     private final Grapevine node;
     private final ServiceRegistrar registrar;
-    private final Map<String, Service> others = new HashMap<>(); // by id; guarded by this
+    private final Map<String, Service> others = new HashMap<>(); // by id; guarded by the lock
+    private final NodeLock lock;
 
     GrapevineServiceRegistry(Grapevine node, ServiceRegistrar registrar) {
         this.node = node;
+        this.lock = new NodeLock(node);
         this.registrar = registrar;
     }
 
@@ -31,38 +33,46 @@ final class GrapevineServiceRegistry implements ServiceRegistry<Registration> {
     }
 
     @Override
-    public synchronized void deregister(@Nullable Registration registration) {
-        Objects.requireNonNull(registration, "registration must not be null");
-        if (registration instanceof LocalRegistration) registrar.setWanted(false);
-        else if (others.remove(idOf(registration)) != null && !node.isClosed())
-            node.services().deregister(idOf(registration)).join();
+    public void deregister(@Nullable Registration registration) {
+        lock.run(() -> {
+            Objects.requireNonNull(registration, "registration must not be null");
+            if (registration instanceof LocalRegistration) registrar.setWanted(false);
+            else if (others.remove(idOf(registration)) != null && !node.isClosed())
+                node.services().deregister(idOf(registration)).join();
+        });
     }
 
     @Override
-    public synchronized void setStatus(Registration registration, String status) {
-        String code = StatusCheck.parse(status);
-        Service service = others.get(idOf(registration));
-        if (registration instanceof LocalRegistration) registrar.setStatus(code);
-        else if (service != null) put(service.with(StatusCheck.ofOperator(code)));
-        else throw new IllegalArgumentException(idOf(registration) + " is not registered");
+    public void setStatus(Registration registration, String status) {
+        lock.run(() -> {
+            String code = StatusCheck.parse(status);
+            Service service = others.get(idOf(registration));
+            if (registration instanceof LocalRegistration) registrar.setStatus(code);
+            else if (service != null) put(service.with(StatusCheck.ofOperator(code)));
+            else throw new IllegalArgumentException(idOf(registration) + " is not registered");
+        });
     }
 
     /** Returns {@code UP}, {@code DOWN} or {@code OUT_OF_SERVICE}. */
     @Override
     @SuppressWarnings("unchecked") // the interface leaves the type to the caller
-    public synchronized <T> T getStatus(Registration registration) {
-        if (registration instanceof LocalRegistration) return (T) registrar.status();
-        Service service = others.get(idOf(registration));
-        return (T) (service == null ? StatusCheck.DOWN : StatusCheck.statusOf(service));
+    public <T> T getStatus(Registration registration) {
+        return lock.call(() -> {
+            if (registration instanceof LocalRegistration) return (T) registrar.status();
+            Service service = others.get(idOf(registration));
+            return (T) (service == null ? StatusCheck.DOWN : StatusCheck.statusOf(service));
+        });
     }
 
     @Override
     public void close() {} // the registrar deregisters all services of the node at shutdown
 
-    private synchronized void put(Service service) {
-        dev.grapevine.ServiceRegistry.validate(service);
-        node.services().registerUntilRestart(service).join();
-        others.put(service.id(), service);
+    private void put(Service service) {
+        lock.run(() -> {
+            dev.grapevine.ServiceRegistry.validate(service);
+            node.services().registerUntilRestart(service).join();
+            others.put(service.id(), service);
+        });
     }
 
     private static Service convert(Registration registration) {

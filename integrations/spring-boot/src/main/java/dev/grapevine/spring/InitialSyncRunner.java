@@ -35,7 +35,7 @@ record InitialSyncRunner(Grapevine node, Duration timeout) implements Applicatio
                     throw new IllegalStateException(node.name() + " was closed before its initial sync", e);
                 LOG.warn("{} is not ready: {}", node.name(), String.valueOf(e.getCause()));
                 // A rejection, as during a name conflict, comes at once.
-                if (!(e.getCause() instanceof ClusterTimeoutException)) Thread.sleep(RETRY_PAUSE);
+                if (!(e.getCause() instanceof ClusterTimeoutException)) new NodeThreads(node).sleep(RETRY_PAUSE);
             }
         }
     }

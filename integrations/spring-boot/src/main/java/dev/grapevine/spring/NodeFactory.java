@@ -6,6 +6,7 @@ import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.settings.InvalidSettingException;
 import dev.grapevine.settings.Setting;
 import dev.grapevine.settings.SettingTable;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -49,18 +50,26 @@ final class NodeFactory {
         JdkTimer.startDetached();
         NodeIdentity identity = new NodeIdentity(properties, settings, environment);
         boolean isIsolated = TestIsolation.applies(properties, environment);
+        SimulatedHost host = context.getBeanProvider(SimulatedHost.class).getIfAvailable();
+        boolean isProduction = !isIsolated && host == null;
         try {
-            Grapevine.Builder builder = group.naming("name", () -> Grapevine.builder(identity.name()))
+            Grapevine.Builder builder = group.naming(
+                            "name", () -> Grapevine.builder(host == null ? identity.name() : host.nodeName()))
                     .cluster(environment.getProperty("spring.application.name", "default"));
             for (Setting<?> setting : SettingTable.ALL)
-                if (!isIsolated || !PRODUCTION_ONLY.contains(setting))
+                if (isProduction || !PRODUCTION_ONLY.contains(setting))
                     settings.find(setting).ifPresent(value -> setting.applyTo(builder, value));
             builder.tags(identity.tags());
-            if (!isIsolated) setBeans(builder);
+            if (host != null) setStandIns(builder, host);
+            else if (isProduction) setBeans(builder);
             else if (settings.find(SettingTable.DATA_DIRECTORY).isPresent()) builder.dataDirectory(test.directory());
-            group.set(
-                    "executor", properties.executor(), bean -> builder.executor(context.getBean(bean, Executor.class)));
+            if (host == null)
+                group.set(
+                        "executor",
+                        properties.executor(),
+                        bean -> builder.executor(context.getBean(bean, Executor.class)));
             context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
+            if (host != null) return withQuotas(host.start(builder));
             return withQuotas(builder.start(node -> {
                 if (isIsolated) ExtensionHost.of(node).expectNoPeers();
             }));
@@ -78,6 +87,13 @@ final class NodeFactory {
                 .create(providers.size()
                         + settings.find(SettingTable.SEEDS).orElse(List.of()).size())
                 .ifPresent(builder::arbiter);
+        new BackingStoreFactory(context).applyTo(builder);
+    }
+
+    private void setStandIns(Grapevine.Builder builder, SimulatedHost host) {
+        if (settings.find(SettingTable.DATA_DIRECTORY).isPresent())
+            builder.dataDirectory(Path.of(host.nodeName())); // on a simulated disk
+        if (new ArbiterFactory(context).isConfigured()) builder.arbiter(host.arbiter());
         new BackingStoreFactory(context).applyTo(builder);
     }
 

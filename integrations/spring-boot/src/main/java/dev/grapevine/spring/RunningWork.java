@@ -1,13 +1,17 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.Grapevine;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.context.LifecycleProperties;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
@@ -20,14 +24,16 @@ import org.springframework.scheduling.config.TaskExecutionOutcome;
  * themselves only by default: with {@code await-termination} or virtual threads they wait when the node is gone.
  */
 final class RunningWork implements SmartLifecycle, DisposableBean {
-    private static final long POLL_NANOS = 10_000_000;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
+    private final Grapevine node;
     private final ConfigurableApplicationContext context;
     private final AtomicInteger listenerCalls = new AtomicInteger();
     private volatile boolean isRunning;
     private volatile boolean isDestroyed;
 
-    RunningWork(ConfigurableApplicationContext context) {
+    RunningWork(Grapevine node, ConfigurableApplicationContext context) {
+        this.node = node;
         this.context = context;
     }
 
@@ -54,6 +60,7 @@ final class RunningWork implements SmartLifecycle, DisposableBean {
     }
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // Spring's callback does not throw
     public void stop(Runnable onStopped) {
         isRunning = false;
         ConfigurableListableBeanFactory factory = context.getBeanFactory();
@@ -64,13 +71,23 @@ final class RunningWork implements SmartLifecycle, DisposableBean {
         for (Object bean : beans)
             if (context.isClosed() && bean instanceof ScheduledTaskHolder holder)
                 holder.getScheduledTasks().forEach(task -> task.cancel(false));
-        Thread.ofPlatform().daemon().name("grapevine-stop").start(() -> {
-            while (!isRunning
-                    && !isDestroyed
-                    && (listenerCalls.get() > 0 || beans.stream().anyMatch(this::isBusy)))
-                LockSupport.parkNanos(POLL_NANOS);
-            onStopped.run();
-        });
+        CompletableFuture<Boolean> ended = node.newFuture();
+        ended.thenRun(onStopped);
+        poll(beans, ended);
+        // Spring waits for the callback in real time, during which nothing would run in a simulation.
+        if (factory.getBeanProvider(SimulatedHost.class).getIfAvailable() != null) {
+            Duration timeout = context.getBean(LifecycleProperties.class).getTimeoutPerShutdownPhase();
+            ended.completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        }
+    }
+
+    private void poll(List<Object> beans, CompletableFuture<Boolean> ended) {
+        if (!isRunning
+                && !isDestroyed
+                && (listenerCalls.get() > 0 || beans.stream().anyMatch(this::isBusy)))
+            new NodeThreads(node).after(POLL_INTERVAL, () -> poll(beans, ended));
+        else ended.complete(true);
     }
 
     // Pools count only at the close, since a paused one reports its waiting threads as active.

@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
+import dev.grapevine.Subscription;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.util.List;
@@ -11,10 +12,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -48,12 +45,13 @@ final class ServiceRegistrar
     private final RegistrationProperties properties;
     private final Supplier<String> health;
     private final BooleanSupplier server;
-    private final ScheduledExecutorService checker = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().daemon().name("grapevine-health-check").factory());
+    private final NodeThreads threads;
+    private final NodeLock checking; // one health check at a time
+    private final NodeLock lock;
     private final List<Runnable> registrationListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<Boolean>> readinessListeners = new CopyOnWriteArrayList<>();
 
-    // Guarded by this.
+    // Guarded by the lock.
     private boolean isWanted;
     private boolean isReady;
     private boolean isBroken;
@@ -66,12 +64,15 @@ final class ServiceRegistrar
     private @Nullable Service registered; // what the node has accepted
     private int failures; // in a row
     private boolean isRetryScheduled;
-    private @Nullable Future<?> checks;
+    private Subscription checks = () -> {};
     private List<Service> withdrawn = List.of(); // the node's other services, while stopped
 
     /** @param health returns the application's health status; may block */
     ServiceRegistrar(Grapevine node, LocalService local, RegistrationProperties properties, Supplier<String> health) {
         this.node = node;
+        this.threads = new NodeThreads(node);
+        this.checking = new NodeLock(node);
+        this.lock = new NodeLock(node);
         this.local = local;
         this.properties = properties;
         this.health = properties.healthCheckInterval().isZero() ? () -> StatusCheck.UP : health;
@@ -82,9 +83,11 @@ final class ServiceRegistrar
         node.services().onChange(this::onServiceChanged);
     }
 
-    private synchronized void onServiceChanged(String name) {
-        removeRestored(StatusCheck::isAutomatic);
-        if (isServerSilent && name.equalsIgnoreCase(local.name())) publish();
+    private void onServiceChanged(String name) {
+        lock.run(() -> {
+            removeRestored(StatusCheck::isAutomatic);
+            if (isServerSilent && name.equalsIgnoreCase(local.name())) publish();
+        });
     }
 
     LocalService local() {
@@ -96,22 +99,26 @@ final class ServiceRegistrar
      *
      * @param isOld tells it from one that the application has made itself under the same name
      */
-    synchronized void removeRestored(Predicate<Service> isOld) {
-        if (wasRegistered || !local.isAutoRegistered()) return;
-        for (Service service : node.services().of(node.name()))
-            if (service.id().equals(local.name()) && isOld.test(service))
-                node.services().deregister(service.id());
+    void removeRestored(Predicate<Service> isOld) {
+        lock.run(() -> {
+            if (wasRegistered || !local.isAutoRegistered()) return;
+            for (Service service : node.services().of(node.name()))
+                if (service.id().equals(local.name()) && isOld.test(service))
+                    node.services().deregister(service.id());
+        });
     }
 
-    /** Adds a listener that is called whenever the application goes from unregistered to registered. */
+    /** Adds a listener that is called in the background whenever the application goes from unregistered to registered. */
     void onRegistered(Runnable listener) {
         registrationListeners.add(listener);
     }
 
     /** Tells a listener whether the application can work, now and after each check, whether it is registered or not. */
-    synchronized void onReadiness(Consumer<Boolean> listener) {
-        readinessListeners.add(listener);
-        listener.accept(canWork());
+    void onReadiness(Consumer<Boolean> listener) {
+        lock.run(() -> {
+            readinessListeners.add(listener);
+            listener.accept(canWork());
+        });
     }
 
     private boolean canWork() {
@@ -123,44 +130,54 @@ final class ServiceRegistrar
     }
 
     /** Sets whether the application is registered while it is ready. */
-    synchronized void setWanted(boolean wanted) {
-        isWanted = wanted;
-        publish();
+    void setWanted(boolean wanted) {
+        lock.run(() -> {
+            isWanted = wanted;
+            publish();
+        });
     }
 
     /** Sets a status that an operator chose; see {@link StatusCheck}. */
-    synchronized void setStatus(String status) {
-        this.status = status;
-        publish();
+    void setStatus(String status) {
+        lock.run(() -> {
+            this.status = status;
+            publish();
+        });
     }
 
-    synchronized String status() {
-        if (registered == null) return StatusCheck.DOWN;
-        return StatusCheck.statusOf(registered);
+    String status() {
+        return lock.call(() -> {
+            if (registered == null) return StatusCheck.DOWN;
+            return StatusCheck.statusOf(registered);
+        });
     }
 
     @Override
-    public synchronized void onApplicationEvent(AvailabilityChangeEvent<?> change) {
-        if (change.getState() instanceof ReadinessState state) isReady = state == ReadinessState.ACCEPTING_TRAFFIC;
-        else if (change.getState() instanceof LivenessState state) isBroken = state == LivenessState.BROKEN;
-        if (!isAvailable()) healthStatus = null;
-        else checker.execute(this::checkHealth);
-        publish();
+    public void onApplicationEvent(AvailabilityChangeEvent<?> change) {
+        lock.run(() -> {
+            if (change.getState() instanceof ReadinessState state) isReady = state == ReadinessState.ACCEPTING_TRAFFIC;
+            else if (change.getState() instanceof LivenessState state) isBroken = state == LivenessState.BROKEN;
+            if (!isAvailable()) healthStatus = null;
+            else threads.execute(this::checkHealth);
+            publish();
+        });
     }
 
-    private synchronized boolean isAvailable() {
-        return isReady && !isBroken && !isStopped;
+    private boolean isAvailable() {
+        return lock.call(() -> isReady && !isBroken && !isStopped);
     }
 
     private void checkHealth() {
-        if (!isAvailable()) return;
-        String now = health.get();
-        boolean answers = server.getAsBoolean();
-        synchronized (this) {
-            if (isAvailable()) healthStatus = now;
-            isServerSilent = !answers;
-            publish();
-        }
+        checking.run(() -> {
+            if (!isAvailable()) return;
+            String now = health.get();
+            boolean answers = server.getAsBoolean();
+            lock.run(() -> {
+                if (isAvailable()) healthStatus = now;
+                isServerSilent = !answers;
+                publish();
+            });
+        });
     }
 
     private void publish() {
@@ -181,7 +198,7 @@ final class ServiceRegistrar
         }
         if (failures > 0)
             LOG.info("Updated the registration of the service {} after {} failures", local.name(), failures);
-        if (registered == null) registrationListeners.forEach(checker::execute);
+        if (registered == null) registrationListeners.forEach(threads::execute);
         wasRegistered = true;
         registered = next;
         failures = 0;
@@ -203,23 +220,26 @@ final class ServiceRegistrar
             LOG.error("Cannot update the registration of the service {}; retrying", local.name(), error);
         if (isStopped || isRetryScheduled) return;
         isRetryScheduled = true;
-        checker.schedule(this::retry, RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+        threads.after(RETRY_INTERVAL, this::retry);
     }
 
-    private synchronized void retry() {
-        isRetryScheduled = false;
-        publish();
+    private void retry() {
+        lock.run(() -> {
+            isRetryScheduled = false;
+            publish();
+        });
     }
 
     @Override
-    public synchronized void start() {
-        isStopped = false;
-        isRunning = true;
-        restoreWithdrawn();
-        long nanos = TimeUnit.NANOSECONDS.convert(properties.healthCheckInterval());
-        checks = nanos > 0
-                ? checker.scheduleWithFixedDelay(this::checkHealth, 0, nanos, TimeUnit.NANOSECONDS)
-                : checker.submit(this::checkHealth);
+    public void start() {
+        lock.run(() -> {
+            isStopped = false;
+            isRunning = true;
+            restoreWithdrawn();
+            threads.execute(this::checkHealth);
+            if (properties.healthCheckInterval().isPositive())
+                checks = threads.every(properties.healthCheckInterval(), this::checkHealth);
+        });
     }
 
     private void restoreWithdrawn() {
@@ -233,12 +253,12 @@ final class ServiceRegistrar
     @Override
     public void stop() {
         Set<String> ids = new TreeSet<>();
-        synchronized (this) {
+        lock.run(() -> {
             isStopped = true;
             isRunning = false;
             registered = null;
             healthStatus = null;
-            if (checks != null) checks.cancel(false);
+            checks.close();
             if (node.isClosed()) return;
             if (wasRegistered) ids.add(local.name());
             List<Service> services = node.services().of(node.name());
@@ -246,7 +266,7 @@ final class ServiceRegistrar
             withdrawn = services.stream()
                     .filter(service -> !StatusCheck.isAutomatic(service))
                     .toList();
-        }
+        });
         List<CompletableFuture<WriteResult>> writes =
                 ids.stream().map(node.services()::deregister).toList();
         if (!writes.isEmpty() && node.liveMembers() > 1) awaitClients(writes.getLast());
@@ -261,23 +281,25 @@ final class ServiceRegistrar
             LOG.warn("Some clients may still send requests to {}: {}", node.name(), String.valueOf(e.getCause()));
         }
         try {
-            Thread.sleep(
-                    properties.deregistrationDelay()); // for requests whose client had chosen this instance already
+            // For requests whose client had chosen this instance already.
+            threads.sleep(properties.deregistrationDelay());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     @Override
-    public synchronized void destroy() {
-        isStopped = true;
-        isRunning = false;
-        checker.shutdownNow();
+    public void destroy() {
+        lock.run(() -> {
+            isStopped = true;
+            isRunning = false;
+            checks.close();
+        });
     }
 
     @Override
-    public synchronized boolean isRunning() {
-        return isRunning;
+    public boolean isRunning() {
+        return lock.call(() -> isRunning);
     }
 
     @Override
