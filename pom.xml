@@ -63,6 +63,7 @@
     <it.groups>smoke</it.groups>
     <it.alone.skip>true</it.alone.skip> <!-- see system-tests -->
     <test.excludedGroups>slow,long,nightly</test.excludedGroups>
+    <test.randomSeeds>100</test.randomSeeds> <!-- for each simulated test, in the profile "nightly" -->
     <checks.skip>false</checks.skip>
     <jazzer.hooks>false</jazzer.hooks> <!-- only fuzzing needs them, and they slow down every later test in the JVM -->
     <jacoco.skip>true</jacoco.skip> <!-- see the profile "coverage" -->
@@ -396,7 +397,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
             <configuration>
-              <systemPropertyVariables><grapevine.nightly>true</grapevine.nightly><grapevine.randomSeeds>100</grapevine.randomSeeds></systemPropertyVariables>
+              <systemPropertyVariables><grapevine.nightly>true</grapevine.nightly><grapevine.randomSeeds>${test.randomSeeds}</grapevine.randomSeeds></systemPropertyVariables>
               <!-- A parameterized test has its seed only in its display name, which the XML report would leave out. -->
               <statelessTestsetReporter implementation="org.apache.maven.plugin.surefire.extensions.junit5.JUnit5Xml30StatelessReporter">
                 <usePhrasedTestCaseMethodName>true</usePhrasedTestCaseMethodName>

@@ -10,6 +10,7 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
     <jackson.version>3.1.9</jackson.version> <!-- Spring Boot's -->
+    <test.randomSeeds>3</test.randomSeeds> <!-- each starts several Spring contexts -->
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -27,6 +28,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-cache</artifactId></dependency>
     <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId></dependency>
     <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-starter-loadbalancer</artifactId><version>${spring-cloud.version}</version></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-test</artifactId><scope>test</scope></dependency>
   </dependencies>
   <profiles>
     <profile>

@@ -7,6 +7,7 @@
   <description>Runs several copies of a Spring Boot application in a simulated cluster.</description>
   <properties>
     <jackson.version>3.1.9</jackson.version> <!-- Spring Boot's -->
+    <test.randomSeeds>3</test.randomSeeds> <!-- each starts several Spring contexts -->
   </properties>
   <dependencyManagement>
     <dependencies>

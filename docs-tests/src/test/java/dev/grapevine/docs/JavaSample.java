@@ -19,7 +19,7 @@ import org.commonmark.node.Node;
 /**
  * A Java code block as a compilation unit, with the block's line numbers.
  *
- * <p>A block that starts with an import and declares a top-level class or record is a whole file. It sees the other files
+ * <p>A block that starts with an import, perhaps after its package, and declares a top-level class or record is a whole file. It sees the other files
  * of its page, and the first if several have one name.
  *
  * <p>Any other block consists of statements or of class members. It gets its imports and free variables from {@code
@@ -49,9 +49,11 @@ final class JavaSample extends SimpleJavaFileObject {
 
     static JavaSample of(Path page, FencedCodeBlock block) {
         int line = Page.lineOf(block);
-        String code = block.getLiteral().replace("{ ... }", "{ throw new UnsupportedOperationException(); }");
+        String code = block.getLiteral()
+                .replace("{ ... }", "{ throw new UnsupportedOperationException(); }")
+                .replaceFirst("\\Apackage [\\w.]+;", "");
         Matcher declared = CLASS.matcher(code);
-        if (code.startsWith("import ") && declared.find())
+        if (code.stripLeading().startsWith("import ") && declared.find())
             return new JavaSample(page, line, declared.group(1), code, !isDeclaredBefore(block, declared.group(1)));
 
         String context = Repository.read(CONTEXTS.resolve("all.txt"));

@@ -343,6 +343,7 @@ final class VirtualTime {
     // Steps the simulation until some thread's wait ends, and passes control to that thread.
     private void run() {
         running = Thread.currentThread();
+        running.setContextClassLoader(testThread.getContextClassLoader()); // the thread may come from another test
         currentProcess = null;
         while (true) {
             Wait finished = firstFinished();

@@ -11,6 +11,9 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.Environment;
@@ -20,7 +23,11 @@ import org.springframework.util.ClassUtils;
 final class SharedDatabase {
     private static final AtomicLong NUMBER = new AtomicLong();
 
-    /** The mean round trip in a data center is about half of this. */
+    /** The options of a URL that change H2's SQL. The others are about files and servers. */
+    private static final Pattern SQL_OPTION = Pattern.compile(
+            "(?i)(MODE|DATABASE_TO_LOWER|DATABASE_TO_UPPER|CASE_INSENSITIVE_IDENTIFIERS|DEFAULT_NULL_ORDERING|NON_KEYWORDS)=.*");
+
+    /** About twice what a write takes within a data center. */
     private static final long MAX_LATENCY_NANOS = 2_000_000;
 
     private final SimulatedCluster cluster;
@@ -40,7 +47,11 @@ final class SharedDatabase {
             throw new IllegalStateException(
                     "the application has a DataSource, so a simulated test needs com.h2database:h2 on its class path");
         String own = environment.resolvePlaceholders("${spring.datasource.url:}");
-        String options = own.startsWith("jdbc:h2:") && own.contains(";") ? own.substring(own.indexOf(';')) : "";
+        String options = Stream.of(own.split(";"))
+                .filter(option ->
+                        own.startsWith("jdbc:h2:") && SQL_OPTION.matcher(option).matches())
+                .map(option -> ";" + option)
+                .collect(Collectors.joining());
         url = "jdbc:h2:mem:simulated-" + NUMBER.incrementAndGet() + options;
         try {
             keeper = connect();
@@ -74,7 +85,7 @@ final class SharedDatabase {
     DataSource forInstance(SimulatedProcess process, BooleanSupplier hasStarted) {
         DatabaseClient client = new DatabaseClient(this, () -> {
             if (hasStarted.getAsBoolean() && !process.hasExited())
-                cluster.runFor(Duration.ofNanos(cluster.random().nextLong(MAX_LATENCY_NANOS)));
+                await(() -> false, now().plusNanos(cluster.random().nextLong(MAX_LATENCY_NANOS)));
         });
         process.onExit(client::disconnect);
         return client;
@@ -88,8 +99,25 @@ final class SharedDatabase {
     /** Runs until some transaction has ended. Returns false if none does before this virtual time. */
     boolean awaitRelease(Duration deadline) {
         long seen = releases;
-        Duration left = deadline.minus(cluster.now());
-        return left.isPositive() && cluster.runUntil(() -> releases != seen, left);
+        return await(() -> releases != seen, deadline);
+    }
+
+    /** Like a driver that waits on its socket, this lets no interrupt end the statement. */
+    private boolean await(BooleanSupplier condition, Duration deadline) {
+        boolean wasInterrupted = false;
+        try {
+            while (now().compareTo(deadline) < 0) {
+                try {
+                    return cluster.runUntil(condition, deadline.minus(now()));
+                } catch (IllegalStateException e) {
+                    if (!Thread.interrupted()) throw e;
+                    wasInterrupted = true;
+                }
+            }
+            return false;
+        } finally {
+            if (wasInterrupted) Thread.currentThread().interrupt();
+        }
     }
 
     Duration now() {

@@ -121,7 +121,7 @@ class OfficeTest {
     }
 
     @InOffice
-    @Tag("nightly")
+    @Tag("slow")
     void aPausedInstanceRunsNoCodeAndACrashedOneNotEvenItsFinallyBlocks(
             SimulatedApplication office, SimulatedCluster cluster, Diary diary) {
         for (int i = 0; i < 2; i++)
