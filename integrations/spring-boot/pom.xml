@@ -30,7 +30,7 @@
     <dependency><groupId>org.springframework</groupId><artifactId>spring-context-support</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-tx</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><optional>true</optional></dependency>
-    <dependency><groupId>org.springframework.security</groupId><artifactId>spring-security-web</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.springframework.security</groupId><artifactId>spring-security-web</artifactId><scope>test</scope></dependency>
     <dependency><groupId>jakarta.servlet</groupId><artifactId>jakarta.servlet-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId><optional>true</optional></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId><scope>test</scope></dependency>

@@ -31,6 +31,7 @@ final class UnknownPropertyCheck {
             CoordinationProperties.class,
             GrapevineCacheProperties.class,
             GrapevineProperties.class,
+            GrapevineSessionProperties.class,
             RegistrationProperties.class,
             SeedProviderProperties.class,
             TlsProperties.class);

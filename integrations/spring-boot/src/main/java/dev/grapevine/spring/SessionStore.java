@@ -1,0 +1,213 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
+import dev.grapevine.MultiValueMap;
+import dev.grapevine.Subscription;
+import dev.grapevine.WriteResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sessions of an application in replicated collections. Thread-safe.
+ *
+ * <p>A session has a <em>key</em>, which is its first id, and exists while its key and its id are in {@link #roots}. <b>Those
+ * entries are written once.</b> An end or a change of the id deletes one, and since no later write of it exists, no order of
+ * arrival can undo that. Whatever a parallel request or the other side of a partition writes goes to other collections.
+ *
+ * <p>The attributes belong to the id, not to the key. So nothing that is written under an old id reaches the new one, which
+ * would be session fixation.
+ */
+final class SessionStore {
+    /** A session as it was read. */
+    record Stored(String key, String id, long accessedMillis, SessionData data) {}
+
+    /** Why a session has ended. For {@link #LINGER} it takes the place of the time of access. */
+    enum End {
+        DELETED,
+        EXPIRED;
+
+        long marker() {
+            return -1L - ordinal();
+        }
+    }
+
+    private static final String KEY = "key/";
+    private static final String ID = "id/";
+    private static final int MAX_ID_CHARS = 80; // so that any id fits the 255 bytes of a map's key
+    /** How long the attributes of an ended session stay for the listeners of its event; as in Spring Session's Redis store. */
+    private static final Duration LINGER = Duration.ofMinutes(5);
+
+    private static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(365_000);
+
+    private final Grapevine node;
+    private final LwwMap<String> roots; // the keys, and for each id its key
+    // By key; it expires with the session. The latest sibling counts: with LWW, a process that resumes could set the
+    // time back.
+    private final MultiValueMap<Long> accessed;
+    private final MultiValueMap<byte[]> data; // by id
+    private final LwwMap<String> principals; // by id
+
+    SessionStore(Grapevine node, String namespace) {
+        this.node = node;
+        String name = namespace + ".sessions";
+        roots = node.state().lwwMap(name, Codec.STRING);
+        accessed = node.state().multiValueMap(name + ".accessed", Codec.LONG);
+        data = node.state().multiValueMap(name + ".attributes", Codec.BYTES);
+        principals = node.state().lwwMap(name + ".principals", Codec.STRING);
+    }
+
+    /** Returns whether a session can have this id. A client can send any. */
+    static boolean isValidId(String id) {
+        return !id.isEmpty()
+                && id.length() <= MAX_ID_CHARS
+                && id.chars().noneMatch(c -> Character.isSurrogate((char) c) || Character.isISOControl(c));
+    }
+
+    // ---- reading ----
+
+    /** Returns the session unless it has ended. If it has only timed out so far, its time of access is 0. */
+    @Nullable
+    Stored find(String id) {
+        String key = keyOf(id);
+        if (key == null || !hasRoot(key)) return null;
+        return new Stored(key, id, latest(accessed.get(key)), dataOf(id));
+    }
+
+    private static long latest(MultiValueMap.Read<Long> times) {
+        long latest = 0;
+        for (long millis : times.values()) latest = Math.max(latest, millis);
+        return latest;
+    }
+
+    @Nullable
+    String keyOf(String id) {
+        return isValidId(id) ? roots.get(ID + id).orElse(null) : null;
+    }
+
+    SessionData dataOf(String id) {
+        return SessionData.merge(data.get(id).values());
+    }
+
+    /** Visits all sessions that have a principal. An index that a listener kept could lack the last login. */
+    List<String> idsOf(String principal) {
+        List<String> ids = new ArrayList<>();
+        principals.asMap().forEach((id, name) -> {
+            if (name.equals(principal)) ids.add(id);
+        });
+        return ids;
+    }
+
+    boolean hasRoot(String key) {
+        return roots.get(KEY + key).isPresent();
+    }
+
+    /** Returns whether the session has timed out, or has ended longer than {@link #LINGER} ago. */
+    boolean isIdle(String key) {
+        return accessed.get(key).values().isEmpty();
+    }
+
+    End endOf(String key) {
+        List<Long> markers = accessed.get(key).values();
+        return markers.isEmpty() || markers.contains(End.EXPIRED.marker()) ? End.EXPIRED : End.DELETED;
+    }
+
+    /** Returns the ids that have attributes or a principal. */
+    Set<String> idsWithData() {
+        Set<String> ids = new TreeSet<>(data.keys());
+        ids.addAll(principals.keys());
+        return ids;
+    }
+
+    // ---- writing: a new session in the order of these methods, which the sweeper relies on ----
+
+    /** Sets the time of access, unless another request has set a later one than {@code seenMillis} and this. */
+    CompletableFuture<WriteResult> touch(String key, long millis, long seenMillis, Duration timeout, long nowMillis) {
+        MultiValueMap.Read<Long> read = accessed.get(key);
+        long time = latest(read) > seenMillis ? Math.max(millis, latest(read)) : millis;
+        if (timeout.isNegative() || timeout.compareTo(MAX_TIME_TO_LIVE) > 0) return accessed.put(key, time, read);
+        return accessed.put(key, time, read, Duration.ofMillis(Math.max(1, time + timeout.toMillis() - nowMillis)));
+    }
+
+    CompletableFuture<WriteResult> addId(String id, String key) {
+        return roots.put(ID + id, key);
+    }
+
+    /** Applies a change to the latest data, and returns null if it has changed nothing. Concurrent changes become siblings. */
+    @Nullable
+    CompletableFuture<WriteResult> update(String id, UnaryOperator<SessionData> change, long nowMillis) {
+        MultiValueMap.Read<byte[]> read = data.get(id);
+        SessionData before = SessionData.merge(read.values());
+        SessionData after = change.apply(before);
+        if (after == before) return null;
+        return data.put(
+                id,
+                after.encode(nowMillis - node.state().status().maxSeparation().toMillis()),
+                read);
+    }
+
+    /** Returns null if the session has that principal already. */
+    @Nullable
+    CompletableFuture<WriteResult> setPrincipal(String id, @Nullable String principal) {
+        if (Objects.equals(principals.get(id).orElse(null), principal)) return null;
+        return principal == null ? principals.remove(id) : principals.put(id, principal);
+    }
+
+    CompletableFuture<WriteResult> addKey(String key) {
+        return roots.put(KEY + key, "");
+    }
+
+    /** Ends a session under all its ids. That needs only the delete, which no quota refuses. */
+    CompletableFuture<WriteResult> end(String key, End end) {
+        var unused = accessed.put(key, end.marker(), LINGER);
+        return roots.remove(KEY + key);
+    }
+
+    /** Removes an id with all that is stored under it, and returns the last write; null if there was nothing. */
+    @Nullable
+    CompletableFuture<WriteResult> removeId(String id) {
+        CompletableFuture<WriteResult> last = keyOf(id) == null ? null : roots.remove(ID + id);
+        if (!data.get(id).values().isEmpty()) last = data.remove(id);
+        return principals.get(id).isEmpty() ? last : principals.remove(id);
+    }
+
+    // ---- watching ----
+
+    /** Learns of the sessions that exist, and of changes. */
+    interface Watcher {
+        void onId(String id, String key);
+
+        void onCreated(String key);
+
+        void onEnded(String key);
+
+        /** May be called on another thread, and for a key that is not {@linkplain #isIdle idle} any more. */
+        void onIdle(String key);
+    }
+
+    List<Subscription> watch(Watcher watcher) {
+        List<Subscription> subscriptions = List.of(
+                roots.onChange(change -> report(change.key(), change.value(), watcher)), accessed.onChange(change -> {
+                    if (change.current().values().isEmpty()) watcher.onIdle(change.key());
+                }));
+        roots.asMap().forEach((name, value) -> report(name, value, watcher));
+        return subscriptions;
+    }
+
+    private void report(String name, @Nullable String value, Watcher watcher) {
+        String key = name.startsWith(KEY) ? name.substring(KEY.length()) : value;
+        if (key == null) return;
+        if (name.startsWith(ID)) watcher.onId(name.substring(ID.length()), key);
+        else if (value == null) watcher.onEnded(key);
+        else watcher.onCreated(key);
+        if (isIdle(key)) watcher.onIdle(key); // a value that arrives after its deadline is never shown
+    }
+}

@@ -1,0 +1,127 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineException;
+import dev.grapevine.Subscription;
+import dev.grapevine.WriteResult;
+import dev.grapevine.runtime.ExtensionHost;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends the sessions that have timed out, removes what ended ones leave behind, and publishes the events of both.
+ *
+ * <p>Every instance sweeps, and none needs another to. But it first catches up with a majority. Otherwise an instance that was
+ * paused or cut off would end the sessions that are in use on the others.
+ */
+final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionSweeper.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    private final ExtensionHost host;
+    private final SessionStore store;
+    private final BoundedStaleness staleness;
+    private final Consumer<Event> events;
+    private final long startMillis;
+    private final List<Subscription> subscriptions = new ArrayList<>();
+    private final Map<String, List<String>> ids = new ConcurrentHashMap<>(); // by key, also former ones; never iterated
+    private final NavigableSet<String> idle = new ConcurrentSkipListSet<>();
+    private boolean hasSweptAll;
+
+    /** {@code end} is null if the session was created. */
+    record Event(String key, String id, SessionStore.@Nullable End end) {}
+
+    SessionSweeper(Grapevine node, SessionStore store, BoundedStaleness staleness, Consumer<Event> events) {
+        this.store = store;
+        this.staleness = staleness;
+        this.events = events;
+        host = ExtensionHost.of(node);
+        startMillis = host.driver().epochMillis();
+        subscriptions.addAll(store.watch(this));
+        subscriptions.add(node.every(INTERVAL, this::sweep));
+    }
+
+    @Override
+    public void onId(String id, String key) {
+        ids.merge(
+                key,
+                List.of(id),
+                (known, added) ->
+                        Stream.concat(known.stream(), added.stream()).distinct().toList());
+    }
+
+    @Override
+    public void onCreated(String key) {
+        if (store.dataOf(key).createdMillis() == 0 && host.hasSynced())
+            staleness.catchUp(); // packets can overtake each other
+        boolean isOfInitialSync = store.dataOf(key).createdMillis() < startMillis;
+        if (!isOfInitialSync) events.accept(new Event(key, key, null));
+    }
+
+    @Override
+    public void onEnded(String key) {
+        List<String> known = ids.get(key);
+        if (known == null) return;
+        List<String> current =
+                known.stream().filter(id -> store.keyOf(id) != null).toList();
+        for (String id : current.isEmpty() ? List.of(known.getLast()) : current)
+            events.accept(new Event(key, id, store.endOf(key)));
+    }
+
+    @Override
+    public void onIdle(String key) {
+        idle.add(key);
+    }
+
+    private void sweep() {
+        if (idle.isEmpty() && hasSweptAll || !host.hasSynced()) return;
+        // Only what was seen before catching up: all earlier writes of its writer are here afterwards.
+        List<String> keys = List.copyOf(idle);
+        Set<String> withData = hasSweptAll ? Set.of() : store.idsWithData();
+        try {
+            if (!staleness.catchUp()) return;
+            keys.forEach(this::sweep);
+            for (String id : withData) if (store.keyOf(id) == null) await(store.removeId(id)); // its instance crashed
+            hasSweptAll = true;
+        } catch (GrapevineException e) {
+            LOG.debug("expired sessions are removed later: {}", e.getMessage()); // health has the reason
+        }
+    }
+
+    private void sweep(String key) {
+        idle.remove(key); // first, so that a later notice is not lost
+        if (!store.isIdle(key)) return;
+        try {
+            if (store.hasRoot(key)) {
+                await(store.end(key, SessionStore.End.EXPIRED));
+                return;
+            }
+            for (String id : ids.getOrDefault(key, List.of())) await(store.removeId(id));
+            ids.remove(key);
+        } catch (GrapevineException e) {
+            idle.add(key);
+            throw e;
+        }
+    }
+
+    private static void await(@Nullable CompletableFuture<WriteResult> write) {
+        if (write != null) BoundedStaleness.join(write);
+    }
+
+    @Override
+    public void close() {
+        subscriptions.forEach(Subscription::close);
+    }
+}

@@ -1,0 +1,385 @@
+package dev.grapevine.spring;
+
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
+
+import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.RejectedException;
+import dev.grapevine.testkit.Deployment;
+import dev.grapevine.testkit.Fault;
+import dev.grapevine.testkit.GrapevineTest;
+import dev.grapevine.testkit.SimulatedCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.springframework.session.Session;
+import org.springframework.session.events.AbstractSessionEvent;
+
+/** The promises of docs/how-to/sessions.md, on repositories in a simulated cluster. */
+class SessionRepositoryTest {
+    private static final Duration TIMEOUT = ofMinutes(3);
+
+    /** One process of the application. */
+    private static final class Shop {
+        final List<String> events = new ArrayList<>();
+        final GrapevineSessionRepository sessions;
+
+        Shop(Grapevine node, SimulatedCluster cluster) {
+            sessions = new GrapevineSessionRepository(
+                    node,
+                    "shop",
+                    TIMEOUT,
+                    new AllowListCodec(List.of(), null),
+                    () -> "s" + cluster.random().nextLong(),
+                    this::note);
+            sessions.afterSingletonsInstantiated();
+        }
+
+        private void note(Object event) {
+            Session session = ((AbstractSessionEvent) event).getSession();
+            events.add(event.getClass().getSimpleName() + " " + session.getId() + " "
+                    + session.getAttribute(PRINCIPAL_NAME_INDEX_NAME));
+        }
+
+        String logIn(String user) {
+            GrapevineSession session = sessions.createSession();
+            session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, user);
+            sessions.save(session);
+            return session.getId();
+        }
+
+        /** Begins a request, as Spring Session's filter does. */
+        GrapevineSession open(String id) {
+            GrapevineSession session = sessions.findById(id);
+            assertThat(session).as("the session").isNotNull();
+            session.setLastAccessedTime(Instant.now());
+            return session;
+        }
+
+        String request(String id, Consumer<Session> work) {
+            GrapevineSession session = open(id);
+            work.accept(session);
+            sessions.save(session);
+            return session.getId();
+        }
+
+        void touch(String id) {
+            request(id, session -> {});
+        }
+
+        Object get(String id, String name) {
+            return open(id).getAttribute(name);
+        }
+
+        boolean has(String id) {
+            return sessions.findById(id) != null;
+        }
+    }
+
+    private static IntFunction<Shop> deploy(SimulatedCluster cluster) {
+        Deployment<Shop> shops = cluster.deploy(node -> new Shop(node, cluster));
+        cluster.nodes().forEach(node -> node.initialSync().join());
+        return index -> shops.on(cluster.node(index));
+    }
+
+    private static void heal(SimulatedCluster cluster, Fault fault) {
+        fault.heal();
+        cluster.eventually(
+                "the replicas agree",
+                ofMinutes(2),
+                () -> cluster.up().stream()
+                                        .map(node -> List.of(
+                                                node.liveMembers(),
+                                                node.state().status().digest()))
+                                        .distinct()
+                                        .count()
+                                == 1
+                        && cluster.node(0).liveMembers() == cluster.size());
+    }
+
+    private static void assertNothingIsLeft(SimulatedCluster cluster) {
+        cluster.runFor(TIMEOUT.plusMinutes(5).plusSeconds(5));
+        for (Grapevine node : cluster.up())
+            assertThat(node.state().status().usedBytes()).as("what is left").isZero();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void theNextRequestSeesWhatTheLastOneWroteOnAnyInstanceDespiteLoss(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        cluster.loss(0.1);
+        String id = shop.apply(0).logIn("ann");
+        for (int i = 1; i <= 100; i++) {
+            int count = i;
+            shop.apply(cluster.random().nextInt(3)).request(id, session -> {
+                assertThat(session.getAttributeOrDefault("count", 0)).isEqualTo(count - 1);
+                session.setAttribute("count", count);
+            });
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void anInstanceThatResumesCatchesUpBeforeItAnswers(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (Duration pause : List.of(ZERO, ofSeconds(1), ofSeconds(2), ofSeconds(20), ofMinutes(2))) {
+            String id = shop.apply(0).logIn("ann");
+            assertThat(shop.apply(2).has(id)).isTrue();
+            Fault full = cluster.partition(2); // as when its socket's buffer overflows
+            cluster.pause(2);
+            cluster.runFor(pause);
+            shop.apply(0).sessions.deleteById(id);
+            full.heal();
+            cluster.resume(2);
+            assertThat(shop.apply(2).has(id)).as("after " + pause).isFalse();
+            cluster.runFor(ofSeconds(30));
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aNewInstanceAnswersOnlyOnceItHasTheSessionsAndAnnouncesNoneOfThem(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        cluster.add();
+        assertThat(shop.apply(3).has(id)).isTrue();
+        cluster.runFor(ofSeconds(1));
+        assertThat(shop.apply(3).events).isEmpty();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void parallelRequestsThatChangeDifferentAttributesLoseNeither(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        shop.apply(0).request(id, session -> session.setAttribute("coupon", "old"));
+        List<GrapevineSession> requests = List.of(
+                shop.apply(0).open(id), shop.apply(0).open(id), shop.apply(2).open(id));
+        requests.get(0).setAttribute("cart", "tea");
+        requests.get(1).removeAttribute("coupon");
+        requests.get(2).setAttribute("locale", "de");
+        cluster.after(0, ZERO, () -> shop.apply(0).sessions.save(requests.get(0)));
+        cluster.after(0, ZERO, () -> shop.apply(0).sessions.save(requests.get(1)));
+        cluster.after(2, ZERO, () -> shop.apply(2).sessions.save(requests.get(2)));
+        cluster.runFor(ofSeconds(1));
+        assertThat(cluster.node(1)
+                        .state()
+                        .multiValueMap("shop.sessions.attributes", Codec.BYTES)
+                        .get(id)
+                        .hasSiblings())
+                .as("the writes were concurrent")
+                .isTrue();
+        assertThat(shop.apply(1).open(id).getAttributeNames())
+                .containsExactlyInAnyOrder("cart", "locale", PRINCIPAL_NAME_INDEX_NAME);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aParallelRequestUndoesNeitherALogoutNorANewId(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String first = shop.apply(0).logIn("ann");
+        GrapevineSession writing = shop.apply(1).open(first);
+        String second = shop.apply(0).request(first, Session::changeSessionId);
+        writing.setAttribute("planted", "yes");
+        shop.apply(1).sessions.save(writing);
+        assertThat(shop.apply(2).has(first)).isFalse();
+        assertThat(shop.apply(2).get(second, "planted")).isNull();
+
+        GrapevineSession renaming = shop.apply(1).open(second);
+        shop.apply(0).sessions.deleteById(second);
+        String third = renaming.changeSessionId();
+        shop.apply(1).sessions.save(renaming);
+        assertThat(List.of(first, second, third)).noneMatch(shop.apply(2)::has);
+        assertNothingIsLeft(cluster);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void whatTheOtherSideOfALongPartitionWritesBringsNoSessionBack(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String loggedOut = shop.apply(0).logIn("ann");
+        String renamedThere = shop.apply(0).logIn("bob");
+        String renamedHere = shop.apply(0).logIn("eve");
+        Fault cut = cluster.partition(2);
+        shop.apply(2).sessions.deleteById(loggedOut);
+        shop.apply(2).sessions.deleteById(renamedThere);
+        String ofMinority = shop.apply(2).request(renamedHere, Session::changeSessionId);
+        String ofMajority = shop.apply(0).request(renamedThere, Session::changeSessionId);
+        for (int i = 0; i < 3; i++) { // longer than any entry of a session lives
+            cluster.runFor(ofMinutes(2));
+            for (String id : List.of(loggedOut, ofMajority, renamedHere))
+                shop.apply(1).request(id, session -> session.setAttribute("planted", cluster.now()));
+            shop.apply(2).touch(ofMinority);
+        }
+        heal(cluster, cut);
+        for (int i = 0; i < 3; i++) {
+            assertThat(List.of(loggedOut, renamedThere, ofMajority, renamedHere))
+                    .noneMatch(shop.apply(i)::has);
+            assertThat(shop.apply(i).open(ofMinority).getAttributeNames()).containsExactly(PRINCIPAL_NAME_INDEX_NAME);
+        }
+        assertNothingIsLeft(cluster);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void anOldDiskBringsNoSessionBack(SimulatedCluster cluster) {
+        cluster.simulateDisks();
+        cluster.settings(i -> Grapevine.builder("shop-" + i).dataDirectory(Path.of("shop-" + i)));
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(2).logIn("ann");
+        cluster.node(2).state().flush().join();
+        cluster.crash(2);
+        shop.apply(0).sessions.deleteById(id);
+        cluster.runFor(ofMinutes(1));
+        cluster.start(2);
+        assertThat(cluster.node(2).state().lwwMap("shop.sessions", Codec.STRING).keys())
+                .as("its disk has it")
+                .isNotEmpty();
+        assertThat(shop.apply(2).has(id)).isFalse();
+        assertThat(shop.apply(0).has(id)).isFalse();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aTouchReplicatesNoAttributesAndWaitsForNobody(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        shop.apply(0).request(id, session -> session.setAttribute("report", new byte[100_000]));
+        cluster.runFor(ofSeconds(10));
+        long sentBytes = cluster.node(1).state().status().sentBytes();
+        Duration start = cluster.now();
+        shop.apply(1).request(id, session -> session.setAttribute("report", session.getAttribute("report")));
+        assertThat(cluster.now()).isEqualTo(start);
+        cluster.runFor(ofSeconds(1));
+        assertThat(cluster.node(1).state().status().sentBytes() - sentBytes).isBetween(1L, 1_000L);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void failedInstancesFailNoRequestDownToTheLastOne(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(2).logIn("ann");
+        for (int crashed = 2; crashed > 0; crashed--) {
+            cluster.crash(crashed);
+            Duration slowest = ZERO;
+            Duration last = ZERO;
+            for (int i = 0; i < 120; i++) {
+                Duration start = cluster.now();
+                shop.apply(0).request(id, session -> session.setAttribute("time", start));
+                last = cluster.now().minus(start);
+                slowest = Collections.max(List.of(slowest, last));
+                cluster.runFor(ofMillis(500));
+            }
+            assertThat(slowest).as("two reads and a write").isLessThan(ofMillis(5_100));
+            assertThat(last).as("once the failure is known").isLessThan(ofMillis(100));
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void everyInstanceHearsOnceOfACreationALogoutAndAnExpiry(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String ann = shop.apply(0).logIn("ann");
+        String bob = shop.apply(0).logIn("bob");
+        cluster.runFor(ofMinutes(2));
+        shop.apply(1).sessions.deleteById(ann);
+        String renamed = shop.apply(2).request(bob, Session::changeSessionId);
+        cluster.runFor(TIMEOUT.minusSeconds(1));
+        assertThat(shop.apply(0).has(renamed)).isTrue();
+        cluster.runFor(ofSeconds(1));
+        assertThat(shop.apply(0).has(renamed)).isFalse();
+        cluster.runFor(ofSeconds(2));
+        for (int i = 0; i < 3; i++)
+            assertThat(shop.apply(i).events)
+                    .containsExactly(
+                            "SessionCreatedEvent " + ann + " ann", "SessionCreatedEvent " + bob + " bob",
+                            "SessionDeletedEvent " + ann + " ann", "SessionExpiredEvent " + renamed + " bob");
+        assertNothingIsLeft(cluster);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void anInstanceThatWasPausedOrCutOffEndsNoSessionThatIsInUse(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        shop.apply(0).request(id, session -> session.setMaxInactiveInterval(ofMinutes(1)));
+        for (boolean isPaused : List.of(false, true)) {
+            Fault cut = cluster.partition(2);
+            if (isPaused) cluster.pause(2);
+            for (int i = 0; i < 6; i++) {
+                cluster.runFor(ofSeconds(20));
+                shop.apply(0).touch(id);
+            }
+            if (isPaused) cluster.resume(2);
+            heal(cluster, cut);
+            cluster.runFor(ofSeconds(5));
+            shop.apply(2).touch(id);
+        }
+        assertThat(shop.apply(2).events).hasSize(1);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void sessionsExpireAmongMoreFailedMembersThanLiveOnes(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (int i = 2; i < 6; i++) {
+            cluster.crash(i);
+            cluster.add();
+            cluster.runFor(ofSeconds(40));
+        }
+        assertThat(cluster.node(0).health().has(NodeHealth.Kind.QUORUM_LOST)).isTrue();
+        String id = shop.apply(0).logIn("ann");
+        shop.apply(6).request(id, session -> session.setMaxInactiveInterval(ofSeconds(5)));
+        cluster.runFor(ofSeconds(7));
+        assertThat(shop.apply(1).events).last().isEqualTo("SessionExpiredEvent " + id + " ann");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aLookupByPrincipalHasTheLastLoginAndNoEndedSession(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String phone = shop.apply(0).logIn("ann");
+        String shared = shop.apply(0).logIn("ann");
+        shop.apply(0).sessions.deleteById(shop.apply(1).logIn("ann"));
+        shop.apply(1).request(shared, session -> session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, "bob"));
+        String laptop = shop.apply(1).request(shop.apply(0).logIn("ann"), Session::changeSessionId);
+        assertThat(shop.apply(2).sessions.findByPrincipalName("ann")).containsOnlyKeys(phone, laptop);
+        assertThat(shop.apply(2).sessions.findByPrincipalName("bob")).containsOnlyKeys(shared);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aSlowRequestShortensNoSessionAndANegativeTimeoutNeverEnds(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        String forEver = shop.apply(0)
+                .request(shop.apply(0).logIn("bob"), session -> session.setMaxInactiveInterval(ofSeconds(-1)));
+        GrapevineSession slow = shop.apply(0).open(id);
+        cluster.runFor(ofMinutes(2));
+        shop.apply(1).touch(id);
+        cluster.runFor(ofSeconds(1));
+        shop.apply(0).sessions.save(slow);
+        cluster.runFor(ofMinutes(2));
+        assertThat(List.of(id, forEver)).allMatch(shop.apply(1)::has);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aFullStoreRefusesALoginButNoLogout(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        for (String name : List.of("shop.sessions", "shop.sessions.accessed", "shop.sessions.attributes"))
+            cluster.node(0).state().setQuota(name, 1).join();
+        assertThatThrownBy(() -> shop.apply(0).logIn("bob"))
+                .isInstanceOf(RejectedException.class)
+                .hasMessageContaining("shop.sessions");
+        shop.apply(0).sessions.deleteById(id);
+        assertThat(shop.apply(1).has(id)).isFalse();
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void anIdThatNoSessionCanHaveIsUnknown(SimulatedCluster cluster) {
+        Shop shop = deploy(cluster).apply(0);
+        for (String id : List.of("", "x".repeat(5_000), "\ud800", "\0")) {
+            assertThat(shop.has(id)).isFalse();
+            shop.sessions.deleteById(id);
+        }
+    }
+}
