@@ -112,15 +112,14 @@ final class BoundedStaleness implements AutoCloseable {
 
     /** Blocks until this node has what the others had at this call, and returns true; or returns false if it reaches no majority. */
     boolean catchUp() {
-        long deadlineNanos = host.driver().nowNanos() + CATCH_UP_TIMEOUT.toNanos();
-        while (reachesMajority()) {
+        for (int attempt = 1; reachesMajority(); attempt++) { // no deadline, which a pause would use up
             // Members that failed long ago can deny a read barrier its majority. Then the live ones must do.
             boolean hasQuorum = !node.health().has(NodeHealth.Kind.QUORUM_LOST);
             try {
                 join(hasQuorum ? host.readBarrier(ATTEMPT_TIMEOUT) : node.initialSync(ATTEMPT_TIMEOUT));
                 return true;
             } catch (ClusterTimeoutException e) {
-                if (host.driver().nowNanos() >= deadlineNanos) throw e;
+                if (attempt == CATCH_UP_TIMEOUT.dividedBy(ATTEMPT_TIMEOUT)) throw e;
             }
         }
         return false;
