@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The applications in {@code src/test/resources/spring-cloud}, built as a user would: with Spring's BOMs and starters. */
 final class SpringBuild {
@@ -136,6 +137,29 @@ final class SpringBuild {
     }
 
     SpringBuild compile(String... classes) throws Exception {
+        javac(Arrays.stream(classes).map(name -> "src/test/resources/spring-cloud/" + name + ".java"));
+        return this;
+    }
+
+    /** Does what Spring Boot's build plugins do for ahead-of-time processing, and tells the application to use the result. */
+    SpringBuild processAheadOfTime(String mainClass, String... properties) throws Exception {
+        Path output = Files.createTempDirectory(directory, "aot");
+        List<String> command = new ArrayList<>(command(mainClass));
+        command.add(command.size() - 1, "org.springframework.boot.SpringApplicationAotProcessor");
+        for (String kind : List.of("sources", "resources", "classes"))
+            command.add(output.resolve(kind).toString());
+        command.addAll(List.of("c", "c"));
+        for (String property : properties) command.add("--" + property);
+        ChildProcess.run(0, new ProcessBuilder(command), Duration.ofMinutes(5));
+        SpringBuild processed = new SpringBuild(directory, classPath + ":" + output.resolve("classes"));
+        try (Stream<Path> files = Files.walk(output.resolve("sources"))) {
+            processed.javac(files.map(Path::toString).filter(name -> name.endsWith(".java")));
+        }
+        Files.writeString(directory.resolve("spring.properties"), "spring.aot.enabled=true");
+        return processed;
+    }
+
+    private void javac(Stream<String> files) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 JAVA + "c",
                 "-J-XX:TieredStopAtLevel=1",
@@ -145,9 +169,8 @@ final class SpringBuild {
                 classPath,
                 "-d",
                 directory.toString()));
-        for (String name : classes) command.add("src/test/resources/spring-cloud/" + name + ".java");
-        ChildProcess.run(0, new ProcessBuilder(command));
-        return this;
+        files.forEach(command::add);
+        ChildProcess.run(0, new ProcessBuilder(command), Duration.ofMinutes(5));
     }
 
     /** Starts an application under its name in lower case, on a port of its own. */

@@ -7,6 +7,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.system.SpringBuild.Release;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -114,5 +115,76 @@ class SpringCloudIT {
         await().atMost(WAIT)
                 .untilAsserted(
                         () -> assertThat(gateway.send("GET", "/prices/tea")).contains("\"status\":503"));
+    }
+
+    @Test
+    void twoGatewaysShareTheRateLimitOfARoute() throws Exception {
+        String route = "spring.cloud.gateway.server.webflux.routes[0].";
+        String limit = route + "filters[0].args.grapevine-rate-limiter.";
+        String[] properties = {
+            route + "id=ping",
+            route + "uri=forward:/actuator/health/ping",
+            route + "predicates[0]=Path=/ping",
+            route + "filters[0].name=RequestRateLimiter",
+            limit + "replenishRate=1",
+            limit + "burstCapacity=7200",
+            limit + "requestedTokens=3600",
+            limit + "failOpen=false",
+            "grapevine.coordination.expected-members=2",
+            "grapevine.coordination.startup-timeout=2m"
+        };
+        SpringBuild build =
+                SpringBuild.gateway(directory, release).withGrapevine().compile("Gateway");
+        SpringProcess one = start(build, "Gateway", properties);
+        SpringProcess two = start(build, "Gateway", properties);
+        started.forEach(SpringProcess::awaitReady);
+
+        for (SpringProcess gateway : started)
+            assertThat(gateway.send("GET", "/ping?user=ann")).contains("UP");
+        HttpResponse<String> refused = one.exchange("GET", "/ping?user=ann");
+
+        assertThat(refused.statusCode()).isEqualTo(429);
+        assertThat(refused.headers().firstValueAsLong("Retry-After").orElseThrow())
+                .isBetween(3_500L, 3_600L);
+        assertThat(refused.headers().firstValue("X-RateLimit-Burst-Capacity")).hasValue("7200");
+        assertThat(two.send("GET", "/ping?user=bob")).contains("UP");
+        assertThat(two.exchange("GET", "/search?user=ann").headers().firstValue("X-RateLimit-Remaining"))
+                .hasValue("6");
+    }
+
+    @Test
+    void anApplicationThatWasProcessedAheadOfTimeHasAllFeatures() throws Exception {
+        String limit = "grapevine.coordination.rate-limits.changes.";
+        String refresh = "spring.cloud.refresh.enabled=false"; // Spring Cloud demands it
+        String endpoints = "management.endpoints.web.exposure.include=health,grapevine";
+        SpringBuild build = SpringBuild.web(directory, release, "loadbalancer")
+                .withGrapevine()
+                .compile("Accounts")
+                .processAheadOfTime("Accounts", limit + "permits=100", refresh, endpoints);
+        SpringProcess accounts = start(
+                        build,
+                        "Accounts",
+                        limit + "permits=1",
+                        limit + "period=1h",
+                        "grapevine.coordination.expected-members=1",
+                        refresh,
+                        endpoints)
+                .awaitReady();
+
+        accounts.process().awaitOutput("^ahead of time: true$");
+        accounts.process().awaitOutput("^paid interest$");
+        await().atMost(WAIT).until(() -> seed.services().healthy("accounts").size() == 1);
+        seed.topic("payments", Codec.STRING).publish("{\"cents\": 5}");
+        accounts.process().awaitOutput("^received Payment\\[cents=5]$");
+        assertThat(accounts.send("POST", "/accounts/ann")).startsWith("lock account/ann (token ");
+        HttpResponse<String> refused = accounts.exchange("POST", "/accounts/ann");
+        assertThat(refused.statusCode()).isEqualTo(429);
+        assertThat(refused.headers().firstValueAsLong("Retry-After").orElseThrow())
+                .isBetween(3_500L, 3_600L);
+        await().atMost(WAIT)
+                .until(() -> accounts.send("GET", "/accounts/ann").equals(accounts.send("GET", "/accounts/ann")));
+        assertThat(accounts.send("GET", "/actuator/health/grapevine")).contains("\"status\":\"UP\"");
+        assertThat(accounts.send("GET", "/actuator/grapevine/jobs")).contains("interest");
+        assertThat(accounts.process().output()).doesNotContain("not eligible for getting processed");
     }
 }

@@ -40,10 +40,14 @@ record SpringProcess(ChildProcess process, int port) implements AutoCloseable {
 
     /** Returns the body of the response. */
     String send(String method, String path) throws IOException, InterruptedException {
+        return exchange(method, path).body();
+    }
+
+    HttpResponse<String> exchange(String method, String path) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .method(method, HttpRequest.BodyPublishers.noBody())
                 .build();
-        return HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
     }
 
     /** Returns the finished requests that this client began at that time or later. */

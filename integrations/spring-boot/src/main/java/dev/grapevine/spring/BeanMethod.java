@@ -25,17 +25,28 @@ record BeanMethod(Object bean, Class<?> type, Method declared, Method invocable)
     /** Visits the methods that have an annotation, which creates their beans. An error names the method. */
     static <A extends Annotation> void forEach(
             ConfigurableListableBeanFactory beans, Class<A> annotationType, BiConsumer<BeanMethod, A> action) {
+        forEachDeclared(beans, annotationType, (name, type, method, annotation) -> {
+            if (!beans.isSingleton(name)) throw new IllegalArgumentException("the bean must be a singleton");
+            action.accept(of(beans.getBean(name), type, method), annotation);
+        });
+    }
+
+    interface Visitor<A> {
+        void visit(String bean, Class<?> type, Method method, A annotation);
+    }
+
+    /** Like {@link #forEach}, for beans of any scope, which it does not create. */
+    static <A extends Annotation> void forEachDeclared(
+            ConfigurableListableBeanFactory beans, Class<A> annotationType, Visitor<A> visitor) {
         for (String name : beans.getBeanNamesForType(Object.class)) {
             if (ScopedProxyUtils.isScopedTarget(name)) continue; // its proxy is a singleton, and is visited
             Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
-            // Searching Spring's own classes would only slow the start.
-            if (type == null || type.getName().startsWith("org.springframework.")) continue;
+            if (type == null || !isSearched(type)) continue;
             MethodIntrospector.MetadataLookup<A> lookup =
                     method -> AnnotatedElementUtils.findMergedAnnotation(method, annotationType);
             MethodIntrospector.selectMethods(type, lookup).forEach((method, annotation) -> {
                 try {
-                    if (!beans.isSingleton(name)) throw new IllegalArgumentException("the bean must be a singleton");
-                    action.accept(of(beans.getBean(name), type, method), annotation);
+                    visitor.visit(name, type, method, annotation);
                 } catch (IllegalArgumentException | IllegalStateException | RejectedException e) {
                     throw new IllegalStateException(
                             "@" + annotationType.getSimpleName() + " " + type.getName() + "." + method.getName() + ": "
@@ -44,6 +55,11 @@ record BeanMethod(Object bean, Class<?> type, Method declared, Method invocable)
                 }
             });
         }
+    }
+
+    /** Searching Spring's own classes would only slow the start. */
+    static boolean isSearched(Class<?> type) {
+        return !type.getName().startsWith("org.springframework.");
     }
 
     private static BeanMethod of(Object bean, Class<?> type, Method declared) {

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.caffeine.CaffeineCache;
@@ -22,9 +22,10 @@ import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.core.PriorityOrdered;
+import org.springframework.util.ClassUtils;
 
 /** Connects the application's Caffeine caches to the cluster, whoever has configured their {@link CacheManager}. */
-final class ClusterCachePostProcessor implements BeanPostProcessor, PriorityOrdered {
+final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPostProcessor, PriorityOrdered {
     private final BeanFactory beans;
     private final Map<CaffeineCache, Cache> connected = new ConcurrentHashMap<>();
 
@@ -45,11 +46,7 @@ final class ClusterCachePostProcessor implements BeanPostProcessor, PriorityOrde
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (!(bean instanceof CaffeineCacheManager
-                || bean instanceof SimpleCacheManager
-                || bean instanceof TransactionAwareCacheManagerProxy
-                || bean instanceof CompositeCacheManager)) return bean;
-        if (Modifier.isFinal(bean.getClass().getModifiers())) return bean; // the interceptor still connects its caches
+        if (!getsProxy(bean.getClass())) return bean;
         ProxyFactory proxy = new ProxyFactory(bean);
         proxy.setProxyTargetClass(true); // it may be injected by its class
         proxy.addAdvice((LocalCacheWarning.Connector) call -> {
@@ -57,6 +54,25 @@ final class ClusterCachePostProcessor implements BeanPostProcessor, PriorityOrde
             return result instanceof Cache cache ? connectOrWarn(cache) : result;
         });
         return proxy.getProxy(bean.getClass().getClassLoader());
+    }
+
+    /** Lets ahead-of-time processing generate the proxy's class. */
+    @Override
+    public Class<?> determineBeanType(Class<?> type, String name) {
+        if (!getsProxy(type)) return type;
+        ProxyFactory proxy = new ProxyFactory();
+        proxy.setTargetClass(type);
+        proxy.setInterfaces(ClassUtils.getAllInterfacesForClass(type));
+        proxy.setProxyTargetClass(true);
+        return proxy.getProxyClass(type.getClassLoader());
+    }
+
+    private static boolean getsProxy(Class<?> type) {
+        return (CaffeineCacheManager.class.isAssignableFrom(type)
+                        || SimpleCacheManager.class.isAssignableFrom(type)
+                        || TransactionAwareCacheManagerProxy.class.isAssignableFrom(type)
+                        || CompositeCacheManager.class.isAssignableFrom(type))
+                && !Modifier.isFinal(type.getModifiers()); // the interceptor still connects its caches
     }
 
     private Cache connectOrWarn(Cache cache) {

@@ -33,10 +33,26 @@ final class CommitCheck implements BeanPostProcessor {
         return bean;
     }
 
+    /** Returns false, and does nothing, if this thread has no transaction. */
+    static boolean runAfterCurrentTransaction(Runnable action) {
+        if (!isInTransaction()) return false;
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                action.run();
+            }
+        });
+        return true;
+    }
+
+    private static boolean isInTransaction() {
+        return TransactionSynchronizationManager.isSynchronizationActive()
+                && TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
     /** For a lock that was taken within a transaction: it is no longer bound to the thread when that commits. */
     static void failCurrentTransaction(LeaseLostException loss) {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()
-                || !TransactionSynchronizationManager.isActualTransactionActive()) return;
+        if (!isInTransaction()) return;
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean isReadOnly) {

@@ -19,7 +19,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnBooleanProperty(name = "grapevine.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(CoordinationProperties.class)
-@Import(RateLimiterRegistrar.class)
+@Import({RateLimiterRegistrar.class, MethodAdvisorConfiguration.class})
 class CoordinationAutoConfiguration {
     @Bean
     GroupStartup grapevineGroupStartup(CoordinationProperties properties) {

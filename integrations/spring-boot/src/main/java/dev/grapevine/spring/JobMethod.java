@@ -65,7 +65,7 @@ record JobMethod(String name, Schedule schedule, JobOptions options, BeanMethod 
         }
     }
 
-    private static Duration duration(String attribute, String text) {
+    static Duration duration(String attribute, String text) {
         try {
             return DurationStyle.detectAndParse(text);
         } catch (IllegalArgumentException e) {

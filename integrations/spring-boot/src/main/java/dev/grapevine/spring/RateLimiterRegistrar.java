@@ -3,8 +3,6 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.RateLimiter;
-import java.util.Objects;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.support.AutowireCandidateQualifier;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
@@ -33,23 +31,26 @@ record RateLimiterRegistrar(Environment environment) implements ImportBeanDefini
     }
 
     static RateLimiter create(
-            String name,
-            ObjectProvider<Coordination> bean,
-            Grapevine node,
-            CoordinationProperties properties,
-            ApplicationContext context) {
-        CoordinationProperties.Limit limit =
-                Objects.requireNonNull(properties.rateLimits().get(name));
-        boolean needsBean = !limit.failOpen() || !context.containsBean("grapevineCoordination"); // the user's own
-        Coordination group = needsBean
-                ? bean.getObject()
-                : new GroupFactory(node, properties, context)
-                        .openWithoutQuorum()
-                        .orElseGet(bean::getObject);
+            String name, Grapevine node, CoordinationProperties properties, ApplicationContext context) {
+        String property = CoordinationProperties.PREFIX + ".rate-limits." + name;
+        CoordinationProperties.Limit limit = properties.rateLimits().get(name);
+        if (limit == null)
+            throw new InvalidPropertyException(
+                    property, "must be set, because it was when the application was processed ahead of time");
+        Coordination group = groupFor(limit.failOpen(), node, context);
         try {
             return group.rateLimiter(name, limit.toRateLimit());
         } catch (IllegalArgumentException e) {
-            throw new InvalidPropertyException(CoordinationProperties.PREFIX + ".rate-limits." + name, e);
+            throw new InvalidPropertyException(property, e);
         }
+    }
+
+    /** Returns the application's group, or for a limit that fails open one without a quorum if the settings allow no other. */
+    static Coordination groupFor(boolean failsOpen, Grapevine node, ApplicationContext context) {
+        boolean needsBean = !failsOpen || !context.containsBean("grapevineCoordination"); // the user's own
+        if (needsBean) return context.getBean(Coordination.class);
+        return new GroupFactory(node, context.getBean(CoordinationProperties.class), context)
+                .openWithoutQuorum()
+                .orElseGet(() -> context.getBean(Coordination.class));
     }
 }

@@ -25,7 +25,7 @@ import org.springframework.core.env.Environment;
 final class UnknownPropertyCheck {
     private static final Logger LOG = LoggerFactory.getLogger(UnknownPropertyCheck.class);
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("grapevine");
-    private static final List<Class<?>> TYPES = List.of(
+    static final List<Class<?>> TYPES = List.of(
             ArbiterProperties.class,
             BackingStoreProperties.class,
             CoordinationProperties.class,
