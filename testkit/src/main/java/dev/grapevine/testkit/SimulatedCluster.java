@@ -354,6 +354,20 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
+     * Advances virtual time while all processes are paused, so that days cost nothing. Afterwards their timers are overdue, their
+     * leases have run out, and jobs have missed their occurrences. This is not a fault, so shrinking keeps it.
+     */
+    public void skip(Duration time) {
+        note("all are paused for " + time);
+        List<Host> running = simulation.hosts().stream()
+                .filter(host -> host.state() == Host.State.RUNNING)
+                .toList();
+        running.forEach(simulation::pause);
+        runFor(time);
+        running.forEach(simulation::resume);
+    }
+
+    /**
      * Runs until a condition holds. The condition is checked every 10 ms of virtual time.
      *
      * @return whether it held in time

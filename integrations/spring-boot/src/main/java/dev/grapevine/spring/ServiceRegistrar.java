@@ -173,6 +173,10 @@ final class ServiceRegistrar
             String now = health.get();
             boolean answers = server.getAsBoolean();
             lock.run(() -> {
+                if (answers && !isServerSilent && now.equals(healthStatus) && registered != null) {
+                    readinessListeners.forEach(listener -> listener.accept(canWork()));
+                    return; // describing the service anew would read a dozen properties
+                }
                 if (isAvailable()) healthStatus = now;
                 isServerSilent = !answers;
                 publish();

@@ -16,11 +16,14 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.integration.support.locks.LockRegistry;
@@ -203,8 +206,26 @@ class OfficeTest {
             shared = Diary.class,
             seeds = 1,
             properties = "office.report=0 0 3 * * *")
-    void aNightlyJobRunsOnceInAVirtualDay(SimulatedCluster cluster, Diary diary) {
-        cluster.runFor(Duration.ofDays(1));
-        assertThat(diary.startingWith("job")).containsExactly("job 2023-11-15T03:00:00Z");
+    void skippedDaysCostNothingAndLoseNothing(SimulatedApplication office, SimulatedCluster cluster, Diary diary) {
+        Clock clock = office.bean(0, Clock.class);
+        cluster.node(0).state().lwwMap("desk", Codec.STRING).put("pen", "blue").join();
+        Supplier<Boolean> drink = () -> office.call(
+                        0,
+                        RateLimiter.class,
+                        coffee -> coffee.tryAcquire("ann").join().isAllowed())
+                .join();
+        Instant night = Instant.parse("2023-11-15T03:00:00Z");
+        for (int days : new int[] {0, 1, 1, 30}) {
+            night = night.plus(Duration.ofDays(days));
+            cluster.skip(Duration.between(clock.instant(), night).minusMinutes(1));
+            cluster.runFor(ofMinutes(2));
+            assertThat(diary.startingWith("job")).endsWith("job " + night).doesNotHaveDuplicates();
+            assertThat(Stream.generate(drink).limit(3)).containsExactly(true, true, false);
+        }
+        office.awaitReady();
+        for (Grapevine node : cluster.nodes()) {
+            assertThat(node.liveMembers()).isEqualTo(3);
+            assertThat(node.state().lwwMap("desk", Codec.STRING).get("pen")).contains("blue");
+        }
     }
 }
