@@ -71,10 +71,11 @@ final class DatabaseClient implements DataSource {
         if (name.equals("rollback") && isDisconnected) return null;
         if (name.equals("commit")) latency.run();
         Object result = call.on(real);
+        if (name.equals("rollback")) H2RollbackFlag.clear(real);
         if (name.equals("close")) connections.remove(real);
         if (Set.of("commit", "rollback", "close", "setAutoCommit").contains(name)) database.onRelease();
         return result instanceof Statement statement
-                ? proxy(call.method.getReturnType(), new Retrying(statement, proxy))
+                ? proxy(call.method.getReturnType(), new Retrying(statement, real, proxy))
                 : result;
     }
 
@@ -108,11 +109,13 @@ final class DatabaseClient implements DataSource {
 
     private final class Retrying implements InvocationHandler {
         private final Statement real;
-        private final Connection connection;
+        private final Connection session;
+        private final Connection connection; // its proxy
         private final List<Call> batch =
                 new ArrayList<>(); // the calls that have built it, since H2 forgets a failed one
 
-        Retrying(Statement real, Connection connection) {
+        Retrying(Statement real, Connection session, Connection connection) {
+            this.session = session;
             this.real = real;
             this.connection = connection;
         }
@@ -141,6 +144,7 @@ final class DatabaseClient implements DataSource {
                 try {
                     return isBatch ? executeBatch(call) : call.on(real);
                 } catch (SQLException e) {
+                    H2RollbackFlag.clear(session);
                     if (e.getErrorCode() != LOCKED || !database.awaitRelease(deadline)) throw e;
                 }
                 if (isBatch) for (Call step : batch) step.on(real);
@@ -149,7 +153,6 @@ final class DatabaseClient implements DataSource {
 
         /** Undoes all of a batch that meets a lock. */
         private @Nullable Object executeBatch(Call call) throws Throwable {
-            Connection session = real.getConnection();
             boolean autoCommit = session.getAutoCommit();
             session.setAutoCommit(false);
             Savepoint before = session.setSavepoint();
