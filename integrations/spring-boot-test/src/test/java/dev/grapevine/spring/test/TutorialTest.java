@@ -29,13 +29,13 @@ class TutorialTest {
     void theLockAloneLosesADepositAndTheReportIsThatOfThePage() throws Exception {
         List<String> failures = Launches.failures(run(blocks("java").get(1)));
         assertThat(failures).hasSize(1);
-        assertThat(failures.getFirst())
-                .containsSubsequence(blocks("text")
-                        .getFirst()
-                        .lines()
-                        .map(String::strip)
-                        .filter(line -> !line.equals("..."))
-                        .toList());
+        assertThat(withoutTimes(failures.getFirst()))
+                .containsSubsequence(withoutTimes(blocks("text").getFirst()).split("\\s*(\\.\\.\\.|\n)[\\s]*"));
+    }
+
+    /** They depend on how far shrinking has come in its time. */
+    private static String withoutTimes(String report) {
+        return report.replaceAll("(#\\d+ )?at [\\d.]+ s: ", "");
     }
 
     @Test

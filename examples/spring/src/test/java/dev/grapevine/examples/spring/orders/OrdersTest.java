@@ -32,5 +32,8 @@ class OrdersTest {
         assertThat(shop.bean(1, OrdersController.class).orders())
                 .hasSize(10)
                 .allMatch(order -> order.cents() == 400 && order.shippedBy() != null);
+        assertThat(ann.send(1, post("/coupons/ann")).join().getStatus())
+                .as("who was refused stays refused")
+                .isEqualTo(429);
     }
 }
