@@ -51,6 +51,7 @@ final class SpringBuild {
 
     private final Path directory;
     private final String classPath;
+    private int compilerTier = 1; // starts sooner
 
     private SpringBuild(Path directory, String classPath) {
         this.directory = directory;
@@ -85,6 +86,18 @@ final class SpringBuild {
                                 "net.javacrumbs.shedlock",
                                 "shedlock-spring",
                                 "<version>" + release.shedLock + "</version>"));
+    }
+
+    /** Resolves Spring MVC, Spring Security, and Spring Session with the store {@code jdbc}, {@code data-redis}, or none if that is empty. */
+    static SpringBuild sessions(Path parent, Release release, String store) throws Exception {
+        String module = store.isEmpty() ? "core" : store;
+        String session = release == Release.BOOT_3
+                ? dependency("org.springframework.session", "spring-session-" + module, "")
+                : store.isEmpty()
+                        ? dependency("org.springframework.boot", "spring-boot-session", "")
+                        : starters("boot", "session-" + store);
+        String database = store.equals("jdbc") ? dependency("com.h2database", "h2", "") : "";
+        return resolve(parent, release, starters("boot", release.web, "security") + session + database);
     }
 
     private static String webDependencies(Release release) {
@@ -173,6 +186,12 @@ final class SpringBuild {
         ChildProcess.run(0, new ProcessBuilder(command), Duration.ofMinutes(5));
     }
 
+    /** Lets the applications run with the JVM's usual JIT compilers, for a measurement. */
+    SpringBuild withOptimizingCompiler() {
+        compilerTier = 4;
+        return this;
+    }
+
     /** Starts an application under its name in lower case, on a port of its own. */
     SpringProcess start(String mainClass, List<String> properties) throws IOException {
         String name = mainClass.toLowerCase(Locale.ROOT);
@@ -187,7 +206,7 @@ final class SpringBuild {
         return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
+                "-XX:TieredStopAtLevel=" + compilerTier,
                 "-Xmx256m",
                 "-cp",
                 classPath,

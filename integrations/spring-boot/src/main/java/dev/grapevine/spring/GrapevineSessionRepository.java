@@ -91,7 +91,7 @@ final class GrapevineSessionRepository
     @Override
     public void deleteById(String id) {
         staleness.awaitReadable();
-        String key = store.keyOf(id);
+        String key = store.lastKeyOf(id);
         if (key != null && store.hasRoot(key))
             staleness.awaitVisible(BoundedStaleness.join(store.end(key, SessionStore.End.DELETED)));
     }
@@ -139,7 +139,8 @@ final class GrapevineSessionRepository
             last = await(
                     store.setPrincipal(id, principals.resolveIndexValueFor(new GrapevineSession(saved, settings))),
                     last);
-        if (hasNewId) last = await(current.id().isEmpty() ? store.addKey(key) : store.removeId(current.id()), last);
+        if (hasNewId)
+            last = await(current.id().isEmpty() ? store.addKey(key) : store.replaceId(current.id(), key), last);
 
         session.onSaved(saved);
         if (last != null) staleness.awaitVisible(last);

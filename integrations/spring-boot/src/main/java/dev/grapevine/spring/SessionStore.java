@@ -42,6 +42,7 @@ final class SessionStore {
 
     private static final String KEY = "key/";
     private static final String ID = "id/";
+    private static final String FORMER_ID = "former/";
     private static final int MAX_ID_CHARS = 80; // so that any id fits the 255 bytes of a map's key
     /** How long the attributes of an ended session stay for the listeners of its event; as in Spring Session's Redis store. */
     private static final Duration LINGER = Duration.ofMinutes(5);
@@ -91,6 +92,13 @@ final class SessionStore {
     @Nullable
     String keyOf(String id) {
         return isValidId(id) ? roots.get(ID + id).orElse(null) : null;
+    }
+
+    /** Also knows an id that was changed less than {@link #LINGER} ago. */
+    @Nullable
+    String lastKeyOf(String id) {
+        String key = keyOf(id);
+        return key != null || !isValidId(id) ? key : roots.get(FORMER_ID + id).orElse(null);
     }
 
     SessionData dataOf(String id) {
@@ -171,6 +179,13 @@ final class SessionStore {
         return roots.remove(KEY + key);
     }
 
+    /** Removes the former id of a session. A logout that began before the change can still find the session by it. */
+    @Nullable
+    CompletableFuture<WriteResult> replaceId(String id, String key) {
+        var unused = roots.put(FORMER_ID + id, key, LINGER);
+        return removeId(id);
+    }
+
     /** Removes an id with all that is stored under it, and returns the last write; null if there was nothing. */
     @Nullable
     CompletableFuture<WriteResult> removeId(String id) {
@@ -204,7 +219,7 @@ final class SessionStore {
 
     private void report(String name, @Nullable String value, Watcher watcher) {
         String key = name.startsWith(KEY) ? name.substring(KEY.length()) : value;
-        if (key == null) return;
+        if (key == null || name.startsWith(FORMER_ID)) return;
         if (name.startsWith(ID)) watcher.onId(name.substring(ID.length()), key);
         else if (value == null) watcher.onEnded(key);
         else watcher.onCreated(key);

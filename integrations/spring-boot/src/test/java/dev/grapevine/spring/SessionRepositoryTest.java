@@ -197,6 +197,13 @@ class SessionRepositoryTest {
         String third = renaming.changeSessionId();
         shop.apply(1).sessions.save(renaming);
         assertThat(List.of(first, second, third)).noneMatch(shop.apply(2)::has);
+
+        String beforeLogout = shop.apply(0).logIn("bob");
+        String renamed = shop.apply(0).request(beforeLogout, Session::changeSessionId);
+        shop.apply(1).sessions.deleteById(beforeLogout);
+        assertThat(shop.apply(2).has(renamed))
+                .as("a logout that overlaps the change")
+                .isFalse();
         assertNothingIsLeft(cluster);
     }
 
