@@ -22,6 +22,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-examples</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-web-server</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-commons</artifactId><version>${spring-cloud.version}</version><scope>test</scope></dependency>
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><version>${shedlock.version}</version><scope>test</scope></dependency>

@@ -12,8 +12,10 @@
   </properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-coordination</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-seeds</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>${h2.version}</version><scope>test</scope></dependency>
   </dependencies>
 </project>

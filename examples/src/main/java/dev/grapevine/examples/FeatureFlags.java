@@ -3,6 +3,7 @@ package dev.grapevine.examples;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.ReplicatedState;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.util.Map;
@@ -11,16 +12,26 @@ import java.util.concurrent.CompletableFuture;
 
 /** Feature flags that any node can set and all nodes read. The last write wins. */
 public final class FeatureFlags {
+    private final ReplicatedState state;
     private final LwwMap<String> flags;
 
     /** Opens the flags of the node's cluster. */
     public FeatureFlags(Grapevine node) {
-        this.flags = node.state().lwwMap("flags", Codec.STRING);
+        this.state = node.state();
+        this.flags = state.lwwMap("flags", Codec.STRING);
     }
 
     /** Sets a flag. Use the result to wait until the write has replicated. */
     public CompletableFuture<WriteResult> set(String name, boolean on) {
         return flags.put(name, Boolean.toString(on));
+    }
+
+    /**
+     * Sets a flag, and completes when the node's backing store has it. If saving fails, the flag is set all the same, and the node
+     * goes on trying.
+     */
+    public CompletableFuture<Void> setAndSave(String name, boolean on) {
+        return set(name, on).thenCompose(write -> state.flush());
     }
 
     /** Returns whether a flag is on; a flag that was never set is off. */

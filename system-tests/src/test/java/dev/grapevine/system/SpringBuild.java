@@ -87,6 +87,11 @@ final class SpringBuild {
                                 "<version>" + release.shedLock + "</version>"));
     }
 
+    /** Resolves the fabric8 client that Spring Cloud Kubernetes uses. */
+    static SpringBuild kubernetesClient(Path parent, Release release) throws Exception {
+        return resolve(parent, release, dependency("io.fabric8", "kubernetes-client", ""));
+    }
+
     private static String webDependencies(Release release) {
         return starters("boot", release.web, "actuator", "cache")
                 + dependency("com.github.ben-manes.caffeine", "caffeine", "");
@@ -127,8 +132,12 @@ final class SpringBuild {
 
     /** Adds the starter and its dependencies, as this build has compiled them. */
     SpringBuild withGrapevine() {
+        return withModules(STARTER_MODULES);
+    }
+
+    SpringBuild withModules(List<String> modules) {
         StringBuilder path = new StringBuilder(classPath);
-        for (String module : STARTER_MODULES) {
+        for (String module : modules) {
             Path classes = Path.of("..", module, "target/classes").toAbsolutePath();
             assertThat(classes).as("built by scripts/long-runs spring").isDirectory();
             path.append(':').append(classes);

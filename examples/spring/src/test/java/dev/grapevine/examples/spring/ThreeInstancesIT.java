@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -61,6 +62,9 @@ class ThreeInstancesIT {
         assertThat(send("PUT", second, "/prices/tea/800", "").statusCode()).isEqualTo(200);
         awaitResponse(third, "/prices/tea", "600"::equals); // it had cached the old price
 
+        Stream<String> feed = http.send(
+                        HttpRequest.newBuilder(uri(front, "/shipments")).build(), BodyHandlers.ofLines())
+                .body();
         await("both take and ship orders").atMost(WAIT).untilAsserted(() -> {
             send("POST", front, "/orders/tea", "");
             assertThat(get(second, "/orders").body()).contains("\"takenBy\":\"two\"", "\"takenBy\":\"three\"");
@@ -68,6 +72,11 @@ class ThreeInstancesIT {
                     .content()
                     .contains("two has shipped the tea", "three has shipped the tea");
         });
+        send("POST", front, "/orders/tea", "");
+        try (feed) {
+            assertThat(feed.filter(line -> line.startsWith("data:")).findFirst().orElseThrow())
+                    .contains("\"product\":\"tea\"");
+        }
         assertThat(traceIds("front", "two has shipped"))
                 .as("the listener continues the publisher's trace")
                 .isNotEmpty()
