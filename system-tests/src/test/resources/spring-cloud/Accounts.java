@@ -5,6 +5,7 @@ import dev.grapevine.spring.GrapevineJob;
 import dev.grapevine.spring.GrapevineListener;
 import dev.grapevine.spring.GrapevineLock;
 import dev.grapevine.spring.GrapevineRateLimit;
+import jakarta.servlet.http.HttpSession;
 import org.springframework.aot.AotDetector;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -40,6 +41,11 @@ public class Accounts {
         @Cacheable("accounts")
         String load(@PathVariable String id) {
             return "loaded at " + System.nanoTime();
+        }
+
+        @PostMapping("/login")
+        void logIn(HttpSession session) {
+            session.setAttribute("user", "ann");
         }
 
         @GrapevineJob(name = "interest", fixedRate = "1s")

@@ -62,6 +62,16 @@ final class SpringBuild {
         return resolve(parent, release, webDependencies(release) + starters("cloud", cloudStarters));
     }
 
+    /** Like {@link #web}, with the load balancer and Spring Session. */
+    static SpringBuild webWithAllFeatures(Path parent, Release release) throws Exception {
+        return resolve(
+                parent,
+                release,
+                webDependencies(release)
+                        + starters("cloud", "loadbalancer")
+                        + dependency("org.springframework.session", "spring-session-core", ""));
+    }
+
     static SpringBuild gateway(Path parent, Release release) throws Exception {
         return resolve(
                 parent,

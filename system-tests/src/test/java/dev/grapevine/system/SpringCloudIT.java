@@ -157,7 +157,7 @@ class SpringCloudIT {
         String limit = "grapevine.coordination.rate-limits.changes.";
         String refresh = "spring.cloud.refresh.enabled=false"; // Spring Cloud demands it
         String endpoints = "management.endpoints.web.exposure.include=health,grapevine";
-        SpringBuild build = SpringBuild.web(directory, release, "loadbalancer")
+        SpringBuild build = SpringBuild.webWithAllFeatures(directory, release)
                 .withGrapevine()
                 .compile("Accounts")
                 .processAheadOfTime("Accounts", limit + "permits=100", refresh, endpoints);
@@ -183,6 +183,8 @@ class SpringCloudIT {
                 .isBetween(3_500L, 3_600L);
         await().atMost(WAIT)
                 .until(() -> accounts.send("GET", "/accounts/ann").equals(accounts.send("GET", "/accounts/ann")));
+        assertThat(accounts.exchange("POST", "/login").headers().allValues("Set-Cookie"))
+                .anyMatch(cookie -> cookie.startsWith("SESSION="));
         assertThat(accounts.send("GET", "/actuator/health/grapevine")).contains("\"status\":\"UP\"");
         assertThat(accounts.send("GET", "/actuator/grapevine/jobs")).contains("interest");
         assertThat(accounts.process().output()).doesNotContain("not eligible for getting processed");

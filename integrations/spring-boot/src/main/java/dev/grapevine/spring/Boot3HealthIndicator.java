@@ -5,6 +5,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Map;
 import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -14,11 +15,12 @@ import org.springframework.util.ClassUtils;
 final class Boot3HealthIndicator implements FactoryBean<Object> {
     static final String INTERFACE = "org.springframework.boot.actuate.health.HealthIndicator";
 
-    private final Grapevine node;
+    private final ObjectProvider<Grapevine> node;
     private final Class<?> indicator =
             ClassUtils.resolveClassName(INTERFACE, getClass().getClassLoader());
 
-    Boot3HealthIndicator(Grapevine node) {
+    /** Spring creates this to learn its type, also while it processes the application ahead of time. That must not start the node. */
+    Boot3HealthIndicator(ObjectProvider<Grapevine> node) {
         this.node = node;
     }
 
@@ -46,7 +48,7 @@ final class Boot3HealthIndicator implements FactoryBean<Object> {
     }
 
     private Object health(Class<?> health) throws ReflectiveOperationException {
-        HealthReport report = HealthReport.of(node);
+        HealthReport report = HealthReport.of(node.getObject());
         Object builder = health.getMethod("status", String.class).invoke(null, report.status());
         builder.getClass().getMethod("withDetails", Map.class).invoke(builder, report.details());
         return builder.getClass().getMethod("build").invoke(builder);
