@@ -11,6 +11,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -126,6 +127,7 @@ class SpringCloudIT {
             route + "uri=forward:/actuator/health/ping",
             route + "predicates[0]=Path=/ping",
             route + "filters[0].name=RequestRateLimiter",
+            route + "filters[0].args.rate-limiter=#{@grapevineGatewayRateLimiter}",
             limit + "replenishRate=1",
             limit + "burstCapacity=7200",
             limit + "requestedTokens=3600",
@@ -150,6 +152,13 @@ class SpringCloudIT {
         assertThat(two.send("GET", "/ping?user=bob")).contains("UP");
         assertThat(two.exchange("GET", "/search?user=ann").headers().firstValue("X-RateLimit-Remaining"))
                 .hasValue("6");
+
+        String[] withRedis = Arrays.stream(properties)
+                .map(property -> property.replace("grapevine-rate", "redis-rate"))
+                .toArray(String[]::new);
+        ChildProcess unmoved = start(build, "Gateway", withRedis).process();
+        unmoved.awaitExit(Duration.ofMinutes(5));
+        assertThat(unmoved.output()).contains("APPLICATION FAILED TO START", "rename the arguments");
     }
 
     @Test

@@ -2,7 +2,6 @@ package dev.grapevine.spring;
 
 import java.lang.reflect.Method;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -77,8 +76,8 @@ final class KeyExpression {
     private List<String> variables() {
         List<String> names = new ArrayList<>(List.of("root", "this"));
         for (int i = 0; i < method.getParameterCount(); i++) names.addAll(List.of("p" + i, "a" + i));
-        String[] declared = PARAMETERS.getParameterNames(method);
-        if (declared != null) names.addAll(Arrays.asList(declared));
+        @Nullable String[] declared = PARAMETERS.getParameterNames(method);
+        if (declared != null) for (String name : declared) if (name != null) names.add(name);
         return names;
     }
 

@@ -9,6 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -21,6 +23,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 @SuppressWarnings("serial") // Spring's advisors are serializable, but a node is not
 final class MethodAdvisor<A extends Annotation> extends StaticMethodMatcherPointcutAdvisor
         implements SmartInitializingSingleton {
+    private static final Logger LOG = LoggerFactory.getLogger(MethodAdvisor.class);
     private static final String TRANSACTION_ADVISOR =
             "org.springframework.transaction.config.internalTransactionAdvisor";
 
@@ -90,10 +93,13 @@ final class MethodAdvisor<A extends Annotation> extends StaticMethodMatcherPoint
             if (transactionOrder() < HIGHEST_PRECEDENCE + distance)
                 throw new IllegalArgumentException("it must come before the transaction: add " + distance
                         + " to the order of @EnableTransactionManagement");
+            // Only a warning, since a test may have replaced the bean by a stand-in.
             Object singleton = beans.getSingleton(bean);
             if (type.isInstance(singleton) && !AopUtils.isAopProxy(singleton))
-                throw new IllegalArgumentException("the bean " + bean
-                        + " has no proxy, because it was registered as an object or is needed by a BeanPostProcessor");
+                LOG.warn(
+                        "@{} has no effect on the bean {}, which has no proxy: it was registered as an object, or a BeanPostProcessor needs it",
+                        annotationType.getSimpleName(),
+                        bean);
             interceptorOf(method, type);
         });
     }

@@ -20,9 +20,12 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cloud.gateway.config.GatewayProperties;
 import org.springframework.cloud.gateway.event.FilterArgsEvent;
 import org.springframework.cloud.gateway.filter.FilterDefinition;
+import org.springframework.cloud.gateway.filter.ratelimit.AbstractRateLimiter;
+import org.springframework.cloud.gateway.filter.ratelimit.RateLimiter;
 import org.springframework.cloud.gateway.filter.ratelimit.RateLimiter.Response;
 import org.springframework.cloud.gateway.route.RouteDefinition;
 import org.springframework.context.ApplicationContext;
+import reactor.core.publisher.Mono;
 
 /** The limiter on simulated nodes. {@code SpringCloudIT} has it in a whole gateway. */
 @Tag("slow")
@@ -115,6 +118,24 @@ class GatewayRateLimiterTest {
                 .run(context -> mistakes.forEach(
                         (arguments, message) -> assertThatThrownBy(() -> withRoutes(context, arguments))
                                 .hasMessageContainingAll("of the route orders", message)));
+    }
+
+    @Test
+    void anotherLimiterStaysTheDefaultAndKeepsItsArguments() {
+        RateLimiter<?> redis = new AbstractRateLimiter<>(Object.class, "redis-rate-limiter", null) {
+            @Override
+            public Mono<Response> isAllowed(String route, String key) {
+                return Mono.empty();
+            }
+        };
+
+        gateway(0)
+                .withInitializer(context -> context.getBeanFactory().registerSingleton("redis", redis))
+                .run(context -> {
+                    withRoutes(context, Map.of("redis-rate-limiter.replenishRate", 1));
+                    assertThat(context.getBeanProvider(RateLimiter.class).getObject())
+                            .isSameAs(redis);
+                });
     }
 
     @Test

@@ -11,9 +11,12 @@ import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -130,10 +133,13 @@ class MethodAdvisorTest {
     }
 
     @Test
-    void soDoesABeanWithoutAProxy() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void aBeanWithoutAProxyIsReported(CapturedOutput output) {
         application
                 .withInitializer(context -> context.getBeanFactory().registerSingleton("plain", new Configurable()))
-                .run(context -> assertThat(context).getFailure().hasMessageContaining("the bean plain has no proxy"));
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(output).contains("@GrapevineLock has no effect on the bean plain");
     }
 
     @Test
