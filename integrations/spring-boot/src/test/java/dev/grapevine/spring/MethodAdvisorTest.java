@@ -3,6 +3,10 @@ package dev.grapevine.spring;
 import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,12 +15,10 @@ import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -133,13 +135,22 @@ class MethodAdvisorTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aBeanWithoutAProxyIsReported(CapturedOutput output) {
+    void aBeanWithoutAProxyIsReported() {
+        Logger logger = (Logger) LoggerFactory.getLogger(MethodAdvisor.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(log);
+
         application
                 .withInitializer(context -> context.getBeanFactory().registerSingleton("plain", new Configurable()))
                 .run(context -> assertThat(context).hasNotFailed());
 
-        assertThat(output).contains("@GrapevineLock has no effect on the bean plain");
+        logger.detachAppender(log);
+        logger.setLevel(null);
+        assertThat(log.list)
+                .anyMatch(line ->
+                        line.getFormattedMessage().startsWith("@GrapevineLock has no effect on the bean plain"));
     }
 
     @Test
