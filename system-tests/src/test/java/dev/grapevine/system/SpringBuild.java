@@ -63,6 +63,16 @@ final class SpringBuild {
         return resolve(parent, release, webDependencies(release) + starters("cloud", cloudStarters));
     }
 
+    /** Like {@link #web}, with the load balancer and Spring Session. */
+    static SpringBuild webWithAllFeatures(Path parent, Release release) throws Exception {
+        return resolve(
+                parent,
+                release,
+                webDependencies(release)
+                        + starters("cloud", "loadbalancer")
+                        + dependency("org.springframework.session", "spring-session-core", ""));
+    }
+
     static SpringBuild gateway(Path parent, Release release) throws Exception {
         return resolve(
                 parent,
@@ -98,6 +108,11 @@ final class SpringBuild {
                         : starters("boot", "session-" + store);
         String database = store.equals("jdbc") ? dependency("com.h2database", "h2", "") : "";
         return resolve(parent, release, starters("boot", release.web, "security") + session + database);
+    }
+
+    /** Resolves the fabric8 client that Spring Cloud Kubernetes uses. */
+    static SpringBuild kubernetesClient(Path parent, Release release) throws Exception {
+        return resolve(parent, release, dependency("io.fabric8", "kubernetes-client", ""));
     }
 
     private static String webDependencies(Release release) {
@@ -140,8 +155,12 @@ final class SpringBuild {
 
     /** Adds the starter and its dependencies, as this build has compiled them. */
     SpringBuild withGrapevine() {
+        return withModules(STARTER_MODULES);
+    }
+
+    SpringBuild withModules(List<String> modules) {
         StringBuilder path = new StringBuilder(classPath);
-        for (String module : STARTER_MODULES) {
+        for (String module : modules) {
             Path classes = Path.of("..", module, "target/classes").toAbsolutePath();
             assertThat(classes).as("built by scripts/long-runs spring").isDirectory();
             path.append(':').append(classes);
