@@ -22,6 +22,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-tls</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-test</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-session</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-jdbc</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><version>${spring-boot.version}</version><scope>test</scope><exclusions><exclusion><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-logging</artifactId></exclusion><exclusion><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-jackson</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><scope>test</scope></dependency>

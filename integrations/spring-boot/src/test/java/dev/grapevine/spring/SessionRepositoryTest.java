@@ -257,6 +257,9 @@ class SessionRepositoryTest {
         String id = shop.apply(0).logIn("ann");
         shop.apply(0).request(id, session -> session.setAttribute("report", new byte[100_000]));
         cluster.runFor(ofSeconds(10));
+        assertThat(cluster.node(1).state().status().usedBytes())
+                .as("about 2 KiB beside the attributes")
+                .isBetween(101_800L, 102_300L);
         long sentBytes = cluster.node(1).state().status().sentBytes();
         Duration start = cluster.now();
         shop.apply(1).request(id, session -> session.setAttribute("report", session.getAttribute("report")));

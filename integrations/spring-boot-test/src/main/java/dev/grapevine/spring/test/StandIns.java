@@ -74,6 +74,8 @@ final class StandIns {
             ConfigurableEnvironment environment) {
         if (beans.getBeanNamesForType(Clock.class, true, false).length == 0)
             registry.registerBeanDefinition("clock", definition(Clock.class, () -> clock));
+        if (ClassUtils.isPresent("org.springframework.session.SessionIdGenerator", beans.getBeanClassLoader()))
+            SeededSessionIds.register(beans, site.cluster.random());
         for (String name : beans.getBeanNamesForType(DataSource.class, true, false)) {
             site.database.open(environment);
             BeanDefinition original = beans.getBeanDefinition(name);
