@@ -197,6 +197,13 @@ class SessionRepositoryTest {
         String third = renaming.changeSessionId();
         shop.apply(1).sessions.save(renaming);
         assertThat(List.of(first, second, third)).noneMatch(shop.apply(2)::has);
+
+        String beforeLogout = shop.apply(0).logIn("bob");
+        String renamed = shop.apply(0).request(beforeLogout, Session::changeSessionId);
+        shop.apply(1).sessions.deleteById(beforeLogout);
+        assertThat(shop.apply(2).has(renamed))
+                .as("a logout that overlaps the change")
+                .isFalse();
         assertNothingIsLeft(cluster);
     }
 
@@ -250,6 +257,9 @@ class SessionRepositoryTest {
         String id = shop.apply(0).logIn("ann");
         shop.apply(0).request(id, session -> session.setAttribute("report", new byte[100_000]));
         cluster.runFor(ofSeconds(10));
+        assertThat(cluster.node(1).state().status().usedBytes())
+                .as("about 2 KiB beside the attributes")
+                .isBetween(101_800L, 102_300L);
         long sentBytes = cluster.node(1).state().status().sentBytes();
         Duration start = cluster.now();
         shop.apply(1).request(id, session -> session.setAttribute("report", session.getAttribute("report")));
