@@ -79,6 +79,7 @@ final class DatabaseClient implements DataSource {
                 : result;
     }
 
+    @SuppressWarnings("ReferenceEquality") // a proxy equals only itself
     private static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(
                 DatabaseClient.class.getClassLoader(),

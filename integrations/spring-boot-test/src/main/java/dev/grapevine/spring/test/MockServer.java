@@ -1,6 +1,7 @@
 package dev.grapevine.spring.test;
 
 import java.util.Map;
+import java.util.Objects;
 import org.springframework.boot.web.servlet.AbstractFilterRegistrationBean;
 import org.springframework.boot.web.servlet.ServletContextInitializer;
 import org.springframework.boot.web.servlet.ServletContextInitializerBeans;
@@ -43,7 +44,7 @@ final class MockServer {
         for (ServletContextInitializer initializer : new ServletContextInitializerBeans(context.getBeanFactory()))
             if (initializer instanceof AbstractFilterRegistrationBean<?> filter && filter.isEnabled())
                 builder.addFilter(
-                        filter.getFilter(),
+                        Objects.requireNonNull(filter.getFilter()),
                         filter.getFilterName(),
                         filter.getInitParameters(),
                         filter.determineDispatcherTypes(),
