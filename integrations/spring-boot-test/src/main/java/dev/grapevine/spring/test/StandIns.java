@@ -52,8 +52,6 @@ final class StandIns {
                 && ClassUtils.isPresent(
                         "org.springframework.cache.caffeine.CaffeineCacheManager", context.getClassLoader()))
             beans.addBeanPostProcessor(new CaffeineTime(site.cluster));
-        registry.registerBeanDefinition("grapevineScheduling", definition(SchedulingConfigurer.class, () ->
-                (SchedulingConfigurer) pools::configure));
         for (Class<?> type : site.sharedTypes()) {
             RootBeanDefinition shared = definition(type, () -> site.shared(type));
             shared.setPrimary(true);
@@ -65,6 +63,10 @@ final class StandIns {
                     .getPropertySources()
                     .addFirst(new MapPropertySource("sharedDatabase", Map.of(DDL_AUTO, "update")));
         context.addBeanFactoryPostProcessor(unused -> replaceDefinitions(beans, registry, environment));
+        // Registered last, so that it sees the scheduler that a configurer of the application has set.
+        context.addBeanFactoryPostProcessor(unused ->
+                registry.registerBeanDefinition("grapevineScheduling", definition(SchedulingConfigurer.class, () ->
+                        (SchedulingConfigurer) pools::configure)));
     }
 
     /** Runs when all configuration classes have been read. */
