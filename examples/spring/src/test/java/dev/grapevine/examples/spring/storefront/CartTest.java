@@ -14,8 +14,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 
 /** Three storefronts in one JVM, on a virtual network and in virtual time. */
+@Tag("nightly")
 class CartTest {
     private static String cart(SimulatedBrowser browser, int instance) throws IOException {
         return browser.send(instance, get("/cart")).join().getContentAsString();
