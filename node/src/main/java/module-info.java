@@ -13,6 +13,7 @@ module dev.grapevine {
             dev.grapevine.coordination,
             dev.grapevine.testkit,
             dev.grapevine.spring,
+            dev.grapevine.tls,
             dev.grapevine.serf,
             dev.grapevine.redis,
             dev.grapevine.cassandra,

@@ -2,6 +2,8 @@ package dev.grapevine;
 
 import dev.grapevine.transport.engine.Admission;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,14 +19,19 @@ import org.jspecify.annotations.Nullable;
  * A {@code *} stands for any characters but {@code /}, {@code :} and {@code @}. Case matters only in a URI.
  */
 public final class TlsOptions {
+    // Several times what a kubelet needs to deliver a changed Secret, which is a minute or two.
+    private static final Duration DEFAULT_CA_OVERLAP = Duration.ofMinutes(10);
+
     private final TlsProvider provider;
     private final Admission admission;
     private final @Nullable Path denyFile;
+    private final Duration caOverlap;
 
-    private TlsOptions(TlsProvider provider, Admission admission, @Nullable Path denyFile) {
+    private TlsOptions(TlsProvider provider, Admission admission, @Nullable Path denyFile, Duration caOverlap) {
         this.provider = provider;
         this.admission = admission;
         this.denyFile = denyFile;
+        this.caOverlap = caOverlap;
     }
 
     /** Uses the certificate and the trusted CAs of one context. */
@@ -35,19 +42,21 @@ public final class TlsOptions {
 
     /** Uses a certificate and trusted CAs that may change while the node runs. */
     public static TlsOptions of(TlsProvider provider) {
-        return new TlsOptions(Objects.requireNonNull(provider, "provider must not be null"), Admission.ANY, null);
+        return new TlsOptions(
+                Objects.requireNonNull(provider, "provider must not be null"), Admission.ANY, null, DEFAULT_CA_OVERLAP);
     }
 
     /** Returns a copy with more patterns on the allowlist. Unless that is empty, a peer must match one. */
     public TlsOptions allow(String... patterns) {
         List<String> all = Stream.concat(admission.allow().stream(), Admission.checked(List.of(patterns)).stream())
                 .toList();
-        return new TlsOptions(provider, new Admission(all, admission.deny(), admission.nameRule()), denyFile);
+        return new TlsOptions(
+                provider, new Admission(all, admission.deny(), admission.nameRule()), denyFile, caOverlap);
     }
 
     /** Returns a copy with more patterns on the denylist. A peer must match none. */
     public TlsOptions deny(String... patterns) {
-        return new TlsOptions(provider, admission.denying(Admission.checked(List.of(patterns))), denyFile);
+        return new TlsOptions(provider, admission.denying(Admission.checked(List.of(patterns))), denyFile, caOverlap);
     }
 
     /**
@@ -55,7 +64,7 @@ public final class TlsOptions {
      * reads it once a second, and evicts the peers that match. It must exist when the node starts.
      */
     public TlsOptions denyFile(Path file) {
-        return new TlsOptions(provider, admission, Objects.requireNonNull(file, "file must not be null"));
+        return new TlsOptions(provider, admission, Objects.requireNonNull(file, "file must not be null"), caOverlap);
     }
 
     /**
@@ -66,7 +75,30 @@ public final class TlsOptions {
      */
     public TlsOptions memberName(String pattern) {
         Admission.checkedNameRule(pattern);
-        return new TlsOptions(provider, new Admission(admission.allow(), admission.deny(), pattern), denyFile);
+        return new TlsOptions(
+                provider, new Admission(admission.allow(), admission.deny(), pattern), denyFile, caOverlap);
+    }
+
+    /**
+     * Returns a copy with another overlap after the renewal of a CA; the default is ten minutes. If the node's certificate
+     * changes together with its CAs, and each CA that is gone has a new one with the same subject in its place, then the node
+     * goes on trusting the previous CAs for this long, and presents its previous certificate to the peers that still have
+     * those. A restart or a further change of the CAs ends the overlap. It applies to PEM files and to Spring's SSL bundles,
+     * and not to an {@link SSLContext} of your own.
+     *
+     * @param duration longer than it takes the new files to reach all members; zero for no overlap
+     * @throws IllegalArgumentException if it is negative or more than ten years
+     */
+    public TlsOptions caOverlap(Duration duration) {
+        Objects.requireNonNull(duration, "caOverlap must not be null");
+        if (duration.isNegative() || duration.compareTo(ChronoUnit.DECADES.getDuration()) > 0)
+            throw new IllegalArgumentException("caOverlap must be from zero to ten years: " + duration);
+        return new TlsOptions(provider, admission, denyFile, duration);
+    }
+
+    /** Returns for how long a CA stays trusted after its renewal. */
+    public Duration caOverlap() {
+        return caOverlap;
     }
 
     /** Returns the source of the certificate and the trusted CAs. */

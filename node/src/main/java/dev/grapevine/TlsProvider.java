@@ -20,6 +20,7 @@ public interface TlsProvider {
     /**
      * Returns the CAs that the last {@link #context} trusts; empty if they are unknown. Unless a new context is known to
      * trust all that the old one did, the node drops each peer's packets until that has completed a new handshake.
+     * And unless they are known, each intermediate CA in a chain counts for its expiry, also one that no path needs.
      */
     default Set<X509Certificate> authorities() {
         return Set.of();

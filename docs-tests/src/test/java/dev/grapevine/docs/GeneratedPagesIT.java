@@ -40,7 +40,13 @@ class GeneratedPagesIT {
                 .filteredOn(setting -> !described.contains(setting))
                 .extracting(Setting::name)
                 .as("those that are arguments of other methods")
-                .containsExactly("tls.allow", "tls.deny", "tls.deny-file", "tls.member-name", "record-max-bytes");
+                .containsExactly(
+                        "tls.allow",
+                        "tls.deny",
+                        "tls.deny-file",
+                        "tls.member-name",
+                        "tls.ca-overlap",
+                        "record-max-bytes");
     }
 
     @Test

@@ -21,6 +21,7 @@ import static dev.grapevine.settings.SettingTable.SEEDS;
 import static dev.grapevine.settings.SettingTable.STATE_BYTES_PER_SECOND;
 import static dev.grapevine.settings.SettingTable.SUSPICION_TIMEOUT;
 import static dev.grapevine.settings.SettingTable.TLS_ALLOW;
+import static dev.grapevine.settings.SettingTable.TLS_CA_OVERLAP;
 import static dev.grapevine.settings.SettingTable.TLS_DENY;
 import static dev.grapevine.settings.SettingTable.TLS_DENY_FILE;
 import static dev.grapevine.settings.SettingTable.TLS_MEMBER_NAME;
@@ -125,6 +126,7 @@ final class NodeConfig {
         TlsOptions options = tls.allow(get(TLS_ALLOW).toArray(String[]::new))
                 .deny(get(TLS_DENY).toArray(String[]::new));
         options = find(TLS_DENY_FILE).map(options::denyFile).orElse(options);
+        options = find(TLS_CA_OVERLAP).map(options::caOverlap).orElse(options);
         return find(TLS_MEMBER_NAME).map(options::memberName).orElse(options);
     }
 
@@ -175,7 +177,7 @@ final class NodeConfig {
         if (tls != null) return;
         if (get(ENCRYPTION_MODE) != EncryptionMode.REQUIRE && keys() == null)
             throw new InvalidSettingException(ENCRYPTION_MODE, " needs TLS or ", ENCRYPTION_KEY, ", which is not set");
-        for (Setting<?> rule : List.of(TLS_ALLOW, TLS_DENY, TLS_DENY_FILE, TLS_MEMBER_NAME))
+        for (Setting<?> rule : List.of(TLS_ALLOW, TLS_DENY, TLS_DENY_FILE, TLS_MEMBER_NAME, TLS_CA_OVERLAP))
             if (!find(rule).equals(Optional.ofNullable(rule.defaultValue())))
                 throw new InvalidSettingException(rule, " needs a certificate for TLS, which is not set");
     }

@@ -18,11 +18,11 @@ final class CertificateExpiry {
     /**
      * Returns a warning that completes "the certificate ...", or nothing if there is time left.
      *
-     * @param chain the leaf first. A root does not count, since peers do not validate it
+     * @param chain the leaf, and then the intermediate CAs on its path
      */
     static Optional<String> warning(List<X509Certificate> chain, Instant now) {
         for (X509Certificate ca : chain.subList(1, chain.size()))
-            if (!ca.getIssuerX500Principal().equals(ca.getSubjectX500Principal()) && isDue(ca, CA_FRACTION, now))
+            if (isDue(ca, CA_FRACTION, now))
                 return Optional.of("depends on the intermediate CA " + ca.getSubjectX500Principal() + ", which "
                         + expiry(ca, now) + ": renew both");
         X509Certificate leaf = chain.getFirst();

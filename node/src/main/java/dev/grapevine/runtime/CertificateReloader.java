@@ -7,6 +7,7 @@ import dev.grapevine.TlsProvider;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -43,8 +44,10 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
     private final String subject;
     private final BoundedRead<Provided> provider;
     private final Function<TlsCredentials, @Nullable String> refusal;
-    private Set<X509Certificate> authorities; // used by one thread at a time
-    private volatile TlsCredentials credentials;
+    private final Duration caOverlap;
+    private TlsCredentials loaded; // these two are used by one thread at a time
+    private @Nullable CaOverlap overlap;
+    private volatile TlsCredentials inUse;
     private volatile List<Reason> reasons = List.of();
     private volatile @Nullable Thread watcher;
 
@@ -56,30 +59,35 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
      */
     public CertificateReloader(
             String name, String subject, TlsProvider source, Function<TlsCredentials, @Nullable String> refusal) {
-        this(name, subject, source, refusal, null);
+        this(name, subject, source, refusal, Duration.ZERO, null);
     }
 
-    /** @param simulated null outside a simulation; in one, call {@link #reload} instead of {@link #watch} */
+    /**
+     * @param caOverlap how long a {@link CaOverlap} lasts
+     * @param simulated null outside a simulation; in one, call {@link #reload} instead of {@link #watch}
+     */
     public CertificateReloader(
             String name,
             String subject,
             TlsProvider source,
             Function<TlsCredentials, @Nullable String> refusal,
+            Duration caOverlap,
             @Nullable SimulatedCertificates simulated) {
         this.simulated = simulated;
         this.log = simulated == null ? LOG : NOPLogger.NOP_LOGGER;
         this.name = name;
         this.subject = subject;
         this.refusal = refusal;
+        this.caOverlap = caOverlap;
         provider = new BoundedRead<>(
                 "the TlsProvider", simulated != null, () -> new Provided(source.context(), source.authorities()));
-        credentials = check(source.context());
-        authorities = source.authorities();
+        loaded = check(new Provided(source.context(), source.authorities()));
+        inUse = loaded;
         report(null);
     }
 
     public TlsCredentials current() {
-        return credentials;
+        return inUse;
     }
 
     @Override
@@ -107,6 +115,7 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
     /** Asks the provider once. Only for one thread at a time. */
     public void reload(Consumer<Renewal> listener) {
         try {
+            if (overlap != null && overlap.isOver()) use(loaded, null, listener); // also if the provider fails
             renew(provider.get(), listener);
             report(null);
         } catch (RuntimeException e) {
@@ -115,44 +124,61 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
     }
 
     private void renew(Provided provided, Consumer<Renewal> listener) {
-        boolean isSame = provided.context().equals(credentials.context());
+        boolean isSame = provided.context().equals(loaded.context());
+        boolean wasAccepted = refusal.apply(loaded) == null;
         // A context may renew its certificate by itself, and one that is not valid yet will be.
-        if (isSame && refusal.apply(credentials) == null && expiryWarning().isEmpty()) return;
-        TlsCredentials next = check(provided.context());
-        if (isSame && next.chain().equals(credentials.chain())) {
-            credentials = next;
+        if (isSame && wasAccepted && expiryWarning().isEmpty()) return;
+        TlsCredentials next = check(provided);
+        if (isSame && next.chain().equals(loaded.chain())) {
+            loaded = next;
+            inUse = inUse.withFault(next.fault());
             return;
         }
         String fault = refusal.apply(next);
-        if (fault != null && refusal.apply(credentials) == null)
-            throw new IllegalArgumentException("with the new one, this node " + fault);
-        credentials = next;
-        listener.accept(new Renewal(
-                next.context(), authorities.isEmpty() || !provided.authorities().containsAll(authorities)));
-        authorities = provided.authorities();
+        if (fault != null && wasAccepted) throw new IllegalArgumentException("with the new one, this node " + fault);
+        if (overlap != null && overlap.outlasts(loaded, next)) use(next, overlap, listener);
+        else use(next, wasAccepted ? CaOverlap.between(loaded, next, caOverlap) : null, listener);
         log.info(
                 "{}: reloaded TLS; the certificate is valid until {}",
                 name,
                 Instant.ofEpochMilli(next.identity().notAfterMillis()));
     }
 
-    private TlsCredentials check(SSLContext context) {
-        return simulated == null ? TlsCredentials.check(context) : simulated.check(context);
+    private void use(TlsCredentials next, @Nullable CaOverlap nextOverlap, Consumer<Renewal> listener) {
+        Set<X509Certificate> trusted = inUse.authorities();
+        inUse = nextOverlap == null ? next : nextOverlap.addTo(next);
+        loaded = next;
+        if (overlap != null && !overlap.equals(nextOverlap))
+            log.info("{}: the overlap with the previous CA has ended", name);
+        if (nextOverlap != null && !nextOverlap.equals(overlap))
+            log.info(
+                    "{}: the CA was renewed; the previous one stays trusted until about {} (tls.ca-overlap)",
+                    name,
+                    Instant.now().plus(caOverlap).truncatedTo(ChronoUnit.SECONDS));
+        overlap = nextOverlap;
+        listener.accept(new Renewal(
+                inUse.context(), trusted.isEmpty() || !inUse.authorities().containsAll(trusted)));
+    }
+
+    private TlsCredentials check(Provided provided) {
+        return simulated == null
+                ? TlsCredentials.check(provided.context(), provided.authorities())
+                : simulated.check(provided.context(), provided.authorities());
     }
 
     private Optional<String> expiryWarning() {
         Instant now = simulated == null ? Instant.now() : Instant.ofEpochMilli(simulated.epochMillis());
-        return CertificateExpiry.warning(credentials.chain(), now);
+        return CertificateExpiry.warning(loaded.chain(), now);
     }
 
     private void report(@Nullable String failure) {
         List<Reason> found = new ArrayList<>();
-        String fault = refusal.apply(credentials);
+        String fault = refusal.apply(loaded);
         if (fault != null)
             found.add(new Reason(
                     Kind.CERTIFICATE_INVALID,
                     List.of(),
-                    "this node " + credentials.identity().alternativeNames() + " " + fault));
+                    "this node " + loaded.identity().alternativeNames() + " " + fault));
         else
             expiryWarning()
                     .ifPresent(warning ->

@@ -1,5 +1,7 @@
 package dev.grapevine.runtime;
 
+import java.security.cert.X509Certificate;
+import java.util.Set;
 import javax.net.ssl.SSLContext;
 
 /** What a simulation gives a member in place of a handshake with itself and the system's clock. */
@@ -9,7 +11,7 @@ public interface SimulatedCertificates {
      *
      * @throws IllegalArgumentException if the context is not from the simulation
      */
-    TlsCredentials check(SSLContext context);
+    TlsCredentials check(SSLContext context, Set<X509Certificate> authorities);
 
     /** Returns the host's wall clock, in epoch milliseconds. */
     long epochMillis();

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.PeerIdentity;
+import java.security.cert.Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
@@ -12,6 +13,11 @@ public interface StreamTls {
     /** Returns what this side's certificate says. Only a simulation asks, and only members. */
     default PeerIdentity identity() {
         throw new UnsupportedOperationException("only a member's TLS can be simulated");
+    }
+
+    /** Returns what a peer's chain says, which the handshake has accepted. Asked off the event loop, and not if transparent. */
+    default PeerIdentity identify(Certificate[] accepted) {
+        throw new UnsupportedOperationException("only a member's TLS identifies peers");
     }
 
     /** Returns whether the streams that the machine opens use TLS. */

@@ -1,7 +1,9 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.core.PeerIdentity;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.security.cert.Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLException;
@@ -13,6 +15,7 @@ final class TlsHandshake {
 
     final SSLEngine engine;
     private @Nullable SSLException failure;
+    private @Nullable PeerIdentity peer;
     private boolean hasBegun;
 
     TlsHandshake(SSLEngine engine, boolean isClient) {
@@ -45,6 +48,23 @@ final class TlsHandshake {
             writeAlert(failure, reply);
         }
         return ByteBuffer.wrap(reply.toByteArray());
+    }
+
+    /** Finds out who the peer of a complete handshake is, which may verify signatures. The handshake fails if that does. */
+    void identifyPeer(StreamTls settings) {
+        try {
+            Certificate[] chain = engine.getSession().getPeerCertificates();
+            if (engine.getUseClientMode()) TlsCredentials.checkClientUsage(chain[0]);
+            peer = settings.identify(chain);
+        } catch (SSLException | RuntimeException e) {
+            failure = e instanceof SSLException tls ? tls : new SSLException(e);
+        }
+    }
+
+    /** Returns null without {@link #identifyPeer}. */
+    @Nullable
+    PeerIdentity peer() {
+        return peer;
     }
 
     private void writeAlert(SSLException cause, ByteArrayOutputStream reply) {

@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -106,6 +107,7 @@ final class TlsStream {
             TlsHandshake running = handshake == null ? new TlsHandshake(settings.newEngine(), isDialed()) : handshake;
             handshake = running;
             ByteBuffer reply = running.step(received);
+            if (running.isComplete() && !settings.isTransparent()) running.identifyPeer(settings);
             runner.loop.submit(() -> endStep(running, reply, received));
         });
     }
@@ -115,27 +117,20 @@ final class TlsStream {
         connection.updateInterestOps();
         if (!connection.isOpen()) return;
         connection.writeRaw(reply);
-        try {
-            SSLException failure = stepped.failure();
-            if (failure != null) throw failure;
-            partialRecord = copy(rest);
-            if (stepped.isComplete()) onSecured(stepped.engine, rest);
-        } catch (SSLException e) {
-            fail(e);
+        SSLException failure = stepped.failure();
+        if (failure != null) {
+            fail(failure);
+            return;
         }
+        partialRecord = copy(rest);
+        if (stepped.isComplete()) onSecured(stepped.engine, stepped.peer(), rest);
     }
 
-    private void onSecured(SSLEngine secured, ByteBuffer rest) throws SSLException {
-        if (isDialed() && !settings.isTransparent())
-            TlsCredentials.checkClientUsage(secured.getSession().getPeerCertificates()[0]);
+    private void onSecured(SSLEngine secured, @Nullable PeerIdentity peer, ByteBuffer rest) {
         engine = secured;
         writeHandshakeRecords();
         connection.writeBatch();
-        if (!settings.isTransparent())
-            runner.deliver(new Input.StreamSecured(
-                    id,
-                    TlsCredentials.identityOf(secured.getSession().getPeerCertificates()),
-                    ProcessSecret.generate(RANDOM)));
+        if (peer != null) runner.deliver(new Input.StreamSecured(id, peer, ProcessSecret.generate(RANDOM)));
         else if (isDialed()) runner.deliver(new Input.StreamConnected(id));
         onBytes(rest);
     }

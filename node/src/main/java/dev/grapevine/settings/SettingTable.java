@@ -163,6 +163,12 @@ public final class SettingTable {
             row(Setting.<String>of("tls.member-name", TEXT, null, """
             A pattern that ties each member's name to its certificate, such as `{name}.example.org`.""").parsedBy(Admission::checkedNameRule));
 
+    public static final Setting<Duration> TLS_CA_OVERLAP =
+            row(Setting.<Duration>of("tls.ca-overlap", DURATION, null, """
+            How long a CA stays trusted after a new one of the same name has replaced it, together with this node's \
+            certificate. The default is ten minutes, and zero distrusts it at once.""")
+                    .within("from zero to ten years", time -> !time.isNegative() && time.compareTo(MAX_INTERVAL) <= 0));
+
     public static final Setting<Path> DATA_DIRECTORY = row(Setting.<Path>of("data-directory", PATH, null, """
             The directory in which the node's generation, peer addresses and replicated state survive a restart. Each node \
             needs its own. By default nothing is persisted."""));

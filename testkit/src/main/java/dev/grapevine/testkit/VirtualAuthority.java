@@ -91,11 +91,11 @@ final class VirtualAuthority {
         issued.put(index, new Context(certificate("node-" + index, validity)));
     }
 
-    static TlsCredentials credentialsOf(SSLContext context) {
+    static TlsCredentials credentialsOf(SSLContext context, Set<X509Certificate> authorities) {
         if (!(context instanceof Context simulated))
             throw new IllegalArgumentException(
                     "tls must come from SimulatedCluster.tls in a simulation, since a handshake is not deterministic");
-        return new TlsCredentials(context, List.of(simulated.certificate), null);
+        return new TlsCredentials(context, List.of(simulated.certificate), authorities, List.of(), null);
     }
 
     /** Returns whether one CA has issued both. Each subject ends with the organization of its CA. */

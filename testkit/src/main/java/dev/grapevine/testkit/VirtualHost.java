@@ -22,8 +22,10 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.store.SimulatedStorage;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.wire.ProcessSecret;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -83,8 +85,8 @@ final class VirtualHost implements Environment, Binding, MachineFactory, Simulat
     }
 
     @Override
-    public TlsCredentials check(SSLContext context) {
-        return VirtualAuthority.credentialsOf(context);
+    public TlsCredentials check(SSLContext context, Set<X509Certificate> authorities) {
+        return VirtualAuthority.credentialsOf(context, authorities);
     }
 
     /** Returns the driver of the current or last process. */

@@ -2,14 +2,26 @@ package dev.grapevine.spring;
 
 import dev.grapevine.TlsOptions;
 import dev.grapevine.TlsProvider;
+import dev.grapevine.runtime.CertifiedKey;
+import dev.grapevine.runtime.PathContext;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundleKey;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationContext;
 
@@ -41,7 +53,42 @@ final class BundleTlsProvider implements TlsProvider {
         if (bundle.getStores().getKeyStore() != null && bundle.getStores().getTrustStore() == null)
             throw new IllegalArgumentException(
                     "the SSL bundle needs a truststore, or any public CA could admit members");
-        return bundle.createSslContext();
+        KeyStore store = bundle.getStores().getKeyStore();
+        TrustManager[] trust = bundle.getManagers().getTrustManagers();
+        if (store == null || trust.length != 1 || !(trust[0] instanceof X509ExtendedTrustManager manager))
+            return bundle.createSslContext(); // the application has made this bundle of its own managers
+        try {
+            List<CertifiedKey> keys = keys(bundle, store);
+            List<X509Certificate> authorities = List.of(manager.getAcceptedIssuers());
+            CertifiedKey key = Stream.concat(
+                            keys.stream().filter(each -> each.isIssuedUnder(authorities)), keys.stream())
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "the keystore of the SSL bundle has no private key with a certificate for it"));
+            return PathContext.of(key, manager);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalArgumentException("cannot read the key of the SSL bundle: " + e.getMessage(), e);
+        }
+    }
+
+    private static List<CertifiedKey> keys(SslBundle bundle, KeyStore store) throws GeneralSecurityException {
+        SslBundleKey named = bundle.getKey();
+        named.assertContainsAlias(store);
+        String password = named.getPassword() != null
+                ? named.getPassword()
+                : bundle.getStores().getKeyStorePassword();
+        String only = named.getAlias();
+        List<CertifiedKey> keys = new ArrayList<>();
+        for (String alias : only == null || only.isEmpty() ? Collections.list(store.aliases()) : List.of(only))
+            if (store.getKey(alias, password == null ? null : password.toCharArray()) instanceof PrivateKey key
+                    && store.getCertificateChain(alias) instanceof Certificate[] chain)
+                CertifiedKey.find(
+                                key,
+                                Stream.of(chain)
+                                        .map(X509Certificate.class::cast)
+                                        .toList())
+                        .ifPresent(keys::add);
+        return keys;
     }
 
     @Override

@@ -39,6 +39,11 @@ class GrapevineAutoConfiguration {
     }
 
     @Bean
+    static PemBundleStoreType grapevinePemBundleStoreType(Environment environment) {
+        return new PemBundleStoreType(environment);
+    }
+
+    @Bean
     TestIsolation grapevineTestIsolation() {
         return new TestIsolation();
     }

@@ -27,6 +27,7 @@ final class NodeFactory {
             SettingTable.TLS_DENY,
             SettingTable.TLS_DENY_FILE,
             SettingTable.TLS_MEMBER_NAME,
+            SettingTable.TLS_CA_OVERLAP,
             SettingTable.DATA_DIRECTORY,
             SettingTable.RECORD,
             SettingTable.RECORD_MAX_BYTES);

@@ -75,6 +75,7 @@ class PropertiesIT {
         "fanout=99",
         "tls.allow=CN=a",
         "tls.deny-file=no-bundle",
+        "tls.ca-overlap=-1s",
         "gossip-interval=0",
         "max-packet-bytes=1",
         "encryption-key=secret",

@@ -28,7 +28,7 @@ public final class PemTlsProvider implements TlsProvider {
      * Reads the files.
      *
      * @param ca one or more trusted certificates
-     * @param certificate the member's, followed by those of its intermediate CAs
+     * @param certificate the member's and those of its intermediate CAs, in any order; others are ignored
      * @param privateKey RSA, EC or Ed25519, in PKCS #8, PKCS #1 or SEC 1, and not encrypted
      * @throws IllegalArgumentException if a file cannot be used; the message is one line that names it
      */

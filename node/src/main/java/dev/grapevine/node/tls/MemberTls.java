@@ -21,6 +21,7 @@ import dev.grapevine.transport.engine.TlsPeer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.Certificate;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -54,14 +55,19 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
         this.dials = dials;
         lastRead = readDenyFile();
         admission = configured.denying(lastRead);
-        certificate =
-                new CertificateReloader(name, "this node's certificate", options.provider(), this::faultOf, simulated);
+        certificate = new CertificateReloader(
+                name, "this node's certificate", options.provider(), this::faultOf, options.caOverlap(), simulated);
         identity = certificate.current().identity();
     }
 
     @Override
     public SSLEngine newEngine() {
         return certificate.current().newEngine();
+    }
+
+    @Override
+    public PeerIdentity identify(Certificate[] accepted) {
+        return certificate.current().identify(accepted);
     }
 
     @Override
@@ -77,11 +83,7 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
     @Override
     public String describe(String peer, SSLException failure) {
         TlsCredentials credentials = certificate.current();
-        return new TlsCredentials(
-                        credentials.context(),
-                        credentials.chain(),
-                        isExpired() ? Refusal.EXPIRED.predicate() : credentials.fault())
-                .describe(peer, failure);
+        return (isExpired() ? credentials.withFault(Refusal.EXPIRED.predicate()) : credentials).describe(peer, failure);
     }
 
     private long epochMillis() {

@@ -1,5 +1,6 @@
 package dev.grapevine.tls.internal;
 
+import dev.grapevine.runtime.CertifiedKey;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -82,7 +83,8 @@ public record CertificateAuthority(Path directory) {
         if (!name.matches("\\w[\\w.-]{0,63}") || name.equalsIgnoreCase(CA))
             throw new IllegalArgumentException("\"" + name
                     + "\" cannot name a certificate: use up to 64 letters, digits, dots and hyphens, and not \"ca\"");
-        X509Certificate ca = (X509Certificate) PemFiles.certificates(certificate(CA))[0];
+        CertifiedKey signer = PemFiles.certifiedKey(certificate(CA), privateKey(CA));
+        X509Certificate ca = signer.chain().getFirst();
         if (notAfter.isAfter(ca.getNotAfter().toInstant()))
             throw new IllegalArgumentException("the CA expires first, at "
                     + ca.getNotAfter().toInstant() + ": ask for fewer days, or make a new CA");
@@ -97,7 +99,7 @@ public record CertificateAuthority(Path directory) {
         write(
                 name,
                 keys,
-                PemFiles.privateKey(privateKey(CA), ca.getPublicKey(), certificate(CA)),
+                signer.key(),
                 builder(issuer, commonName(name), keys, notAfter)
                         .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                         .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))

@@ -1,5 +1,7 @@
 package dev.grapevine.tls.internal;
 
+import dev.grapevine.runtime.CertifiedKey;
+import dev.grapevine.runtime.PathContext;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
@@ -10,21 +12,18 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
-import java.security.interfaces.RSAKey;
+import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.openssl.PEMEncryptedKeyPair;
 import org.bouncycastle.openssl.PEMKeyPair;
@@ -35,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads certificates and private keys from PEM files. A key is PKCS #8, PKCS #1 (RSA) or SEC 1 (EC), and not encrypted.
- * A chain begins with the key's certificate, and may share a file with the key. Certificates may also be DER or
+ * A chain may be in any order, and may share a file with the key. Certificates may also be DER or
  * PKCS #7. Bouncy Castle only parses: it is not installed as a provider.
  */
 public final class PemFiles {
@@ -52,54 +51,25 @@ public final class PemFiles {
     public static SSLContext context(@Nullable Path authorities, @Nullable Path chain, @Nullable Path key) {
         try {
             if (authorities == null && chain == null) return SSLContext.getDefault();
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(
-                    chain == null || key == null ? null : keyManagers(chain, key),
-                    authorities == null ? null : trustManagers(authorities),
-                    null);
-            return context;
+            return PathContext.of(
+                    chain == null || key == null ? null : certifiedKey(chain, key), trustManager(authorities));
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalArgumentException("cannot set up TLS: " + e.getMessage(), e);
         }
     }
 
-    /**
-     * Returns a store with one key and its chain, under an empty password.
-     *
-     * @throws IllegalArgumentException if a file cannot be used; the message is one line that names it
-     */
-    static KeyStore keyStore(Path chain, Path key) {
-        Certificate[] certificates = certificates(chain);
-        PrivateKey privateKey = privateKey(key, certificates[0].getPublicKey(), chain);
-        try {
-            KeyStore store = emptyStore();
-            store.setKeyEntry("key", privateKey, new char[0], certificates);
-            return store;
-        } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalArgumentException(
-                    chain + " is not a chain: each certificate must be followed by that of its issuer", e);
+    private static X509ExtendedTrustManager trustManager(@Nullable Path authorities)
+            throws IOException, GeneralSecurityException {
+        KeyStore store = null;
+        if (authorities != null) {
+            store = KeyStore.getInstance("PKCS12");
+            store.load(null, null);
+            for (Certificate certificate : certificates(authorities))
+                store.setCertificateEntry("authority-" + store.size(), certificate);
         }
-    }
-
-    private static TrustManager[] trustManagers(Path authorities) throws IOException, GeneralSecurityException {
-        KeyStore store = emptyStore();
-        for (Certificate certificate : certificates(authorities))
-            store.setCertificateEntry("authority-" + store.size(), certificate);
         TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
         factory.init(store);
-        return factory.getTrustManagers();
-    }
-
-    private static KeyManager[] keyManagers(Path chain, Path key) throws GeneralSecurityException {
-        KeyManagerFactory factory = KeyManagerFactory.getInstance("SunX509");
-        factory.init(keyStore(chain, key), new char[0]);
-        return factory.getKeyManagers();
-    }
-
-    private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        store.load(null, null);
-        return store;
+        return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     }
 
     /** Returns the certificates in a file, at least one. */
@@ -128,17 +98,25 @@ public final class PemFiles {
         return CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(der));
     }
 
-    static PrivateKey privateKey(Path file, PublicKey publicKey, Path chain) {
-        PrivateKeyInfo info = privateKeyInfo(file);
-        String mismatch = file + " is not the key of the first certificate in " + chain;
-        try {
-            PrivateKey key = KeyFactory.getInstance(publicKey.getAlgorithm())
-                    .generatePrivate(new PKCS8EncodedKeySpec(info.getEncoded()));
-            if (!arePair(key, publicKey)) throw new IllegalArgumentException(mismatch);
-            return key;
-        } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalArgumentException(mismatch + ", or of a kind that Java does not support", e);
+    /** @throws IllegalArgumentException if a file cannot be used; the message is one line that names it */
+    static CertifiedKey certifiedKey(Path chain, Path key) {
+        List<X509Certificate> certificates =
+                Stream.of(certificates(chain)).map(X509Certificate.class::cast).toList();
+        PrivateKeyInfo info = privateKeyInfo(key);
+        String mismatch = key + " is not the key of any certificate in " + chain;
+        Exception unreadable = null;
+        for (X509Certificate certificate : certificates) {
+            try {
+                PrivateKey decoded = KeyFactory.getInstance(
+                                certificate.getPublicKey().getAlgorithm())
+                        .generatePrivate(new PKCS8EncodedKeySpec(info.getEncoded()));
+                return CertifiedKey.find(decoded, certificates)
+                        .orElseThrow(() -> new IllegalArgumentException(mismatch));
+            } catch (IOException | GeneralSecurityException e) {
+                unreadable = e; // a CA may have another kind of key
+            }
         }
+        throw new IllegalArgumentException(mismatch + ", or of a kind that Java does not support", unreadable);
     }
 
     private static PrivateKeyInfo privateKeyInfo(Path file) {
@@ -161,18 +139,6 @@ public final class PemFiles {
             if (block instanceof PKCS8EncryptedPrivateKeyInfo || block instanceof PEMEncryptedKeyPair)
                 throw new IllegalArgumentException(file + " is encrypted; decrypt it with: openssl pkey -in " + file);
         }
-    }
-
-    /** A key store accepts any key with any certificate, and every handshake would then fail. */
-    private static boolean arePair(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
-        if (key instanceof RSAKey one && publicKey instanceof RSAKey other)
-            return one.getModulus().equals(other.getModulus());
-        Signature signature =
-                Signature.getInstance(key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : key.getAlgorithm());
-        signature.initSign(key);
-        byte[] signed = signature.sign();
-        signature.initVerify(publicKey);
-        return signature.verify(signed);
     }
 
     private static PEMParser parser(byte[] content) {

@@ -5,16 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.grapevine.runtime.CertificateReloader;
 import dev.grapevine.runtime.CertificateReloader.Renewal;
+import dev.grapevine.runtime.CertifiedKey;
+import dev.grapevine.runtime.TlsCredentials;
 import dev.grapevine.tls.PemTlsProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.security.KeyStore;
-import java.security.KeyStoreException;
-import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,9 +30,9 @@ class PemFilesTest {
         return Files.readString(VECTORS.resolve(vector));
     }
 
-    private static List<String> subjects(KeyStore store) throws KeyStoreException {
-        return Arrays.stream(store.getCertificateChain(store.aliases().nextElement()))
-                .map(each -> ((X509Certificate) each).getSubjectX500Principal().getName())
+    private static List<String> subjects(CertifiedKey key) {
+        return key.chain().stream()
+                .map(each -> each.getSubjectX500Principal().getName())
                 .toList();
     }
 
@@ -52,11 +50,11 @@ class PemFilesTest {
     @ParameterizedTest
     @CsvSource({"rsa, pkcs1", "rsa, pkcs8", "ec, sec1", "ec, pkcs8", "ed25519, pkcs8"})
     @Tag("slow")
-    void serversAndClientsTakeTheSameKeys(String kind, String format) throws KeyStoreException {
+    void serversAndClientsTakeTheSameKeys(String kind, String format) {
         Path chain = VECTORS.resolve(kind + ".pem");
         Path key = VECTORS.resolve(kind + "-" + format + ".key");
 
-        assertThat(subjects(PemFiles.keyStore(chain, key))).containsExactly("CN=" + kind, "CN=ca");
+        assertThat(subjects(PemFiles.certifiedKey(chain, key))).containsExactly("CN=" + kind, "CN=ca");
         assertThat(new PemTlsProvider(chain, chain, key).context()).isNotNull();
         assertThat(PemFiles.context(VECTORS.resolve("ca.pem"), chain, key)).isNotNull();
     }
@@ -67,16 +65,24 @@ class PemFilesTest {
         String both = "\uFEFF" + text("ec.pem") + "subject=CN=ec\n" + parameters + text("ec-sec1.key");
         Path file = Files.writeString(directory.resolve("both.pem"), both.replace("\n", "\r\n"));
 
-        assertThat(subjects(PemFiles.keyStore(file, file))).containsExactly("CN=ec", "CN=ca");
+        assertThat(subjects(PemFiles.certifiedKey(file, file))).containsExactly("CN=ec", "CN=ca");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rsa, pkcs1", "ec, sec1", "ed25519, pkcs8"})
+    void theKeyFindsItsCertificateAmongThoseOfOtherKinds(String kind, String format) throws IOException {
+        Path all = Files.writeString(
+                directory.resolve("all"), text("ca.pem") + text("rsa.pem") + text("ed25519.pem") + text("ec.pem"));
+        TlsCredentials checked = TlsCredentials.check(
+                PemFiles.context(VECTORS.resolve("ca.pem"), all, VECTORS.resolve(kind + "-" + format + ".key")));
+        assertThat(checked.identity().subject()).isEqualTo("CN=" + kind);
     }
 
     @Test
     void aCertificateMayBeDer() throws Exception {
         Path key = VECTORS.resolve("ec-sec1.key");
-        KeyStore store = PemFiles.keyStore(VECTORS.resolve("ec.pem"), key);
-        byte[] der = store.getCertificate(store.aliases().nextElement()).getEncoded();
-
-        assertThat(subjects(PemFiles.keyStore(Files.write(directory.resolve("ec.der"), der), key)))
+        byte[] der = PemFiles.certificates(VECTORS.resolve("ec.pem"))[0].getEncoded();
+        assertThat(subjects(PemFiles.certifiedKey(Files.write(directory.resolve("ec.der"), der), key)))
                 .containsExactly("CN=ec");
     }
 
@@ -86,8 +92,8 @@ class PemFilesTest {
         "ec.pem, encrypted-sec1.key, encrypted-sec1.key is encrypted",
         "ec.pem, ec.pem, ec.pem has no PEM private key",
         "ec.pem, README.md, README.md has no PEM private key",
-        "ec.pem, ca.key, ca.key is not the key of the first certificate",
-        "ec.pem, rsa-pkcs1.key, rsa-pkcs1.key is not the key of the first certificate",
+        "ca.pem, ec-sec1.key, ec-sec1.key is not the key of any certificate",
+        "ec.pem, rsa-pkcs1.key, rsa-pkcs1.key is not the key of any certificate",
         "ec.pem, none.key, none.key is not a readable file",
         "., ec-sec1.key, . is not a readable file",
         "ca.key, ca.key, ca.key is not a PEM file of certificates"
@@ -112,7 +118,6 @@ class PemFilesTest {
                 chain,
                 Files.writeString(bad, text("ec-pkcs8.key").replace("PRIVATE", "OPENSSH PRIVATE")),
                 "bad has no");
-        assertRejected(Files.writeString(bad, text("ec.pem") + text("rsa.pem")), key, "bad is not a chain");
     }
 
     @Test

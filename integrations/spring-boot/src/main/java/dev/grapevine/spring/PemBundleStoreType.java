@@ -1,0 +1,37 @@
+package dev.grapevine.spring;
+
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.autoconfigure.ssl.PemSslBundleProperties;
+import org.springframework.boot.autoconfigure.ssl.SslProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * Lets Spring load the node's PEM bundle whatever the order of its certificates. Spring puts them into a key store in memory,
+ * and the default type, PKCS #12, refuses all but an ordered chain without duplicates. JKS takes any. Reading the files
+ * ourselves would not do, since Actuator opens the key store of every bundle.
+ */
+final class PemBundleStoreType implements BeanPostProcessor {
+    private final Environment environment;
+
+    PemBundleStoreType(Environment environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof SslProperties ssl)
+            Binder.get(environment)
+                    .bind("grapevine.tls.bundle", String.class)
+                    .map(ssl.getBundle().getPem()::get)
+                    .ifBound(PemBundleStoreType::useJks);
+        return bean;
+    }
+
+    private static void useJks(PemSslBundleProperties bundle) {
+        if (bundle.getKeystore().getType() != null) return;
+        bundle.getKeystore().setType("JKS");
+        // JKS needs one. It protects nothing, since the store is never written.
+        if (bundle.getKey().getPassword() == null) bundle.getKey().setPassword("in-memory");
+    }
+}
