@@ -16,8 +16,13 @@ settings: {}
 # Mutual TLS between the agents, in place of the key. They share one certificate, and reload it when it is renewed.
 certManager:
   enabled: false
-  issuerRef: {} # such as {kind: ClusterIssuer, name: internal}; it must fill in ca.crt
+  issuerRef: {} # such as {kind: ClusterIssuer, name: internal}; without a trust bundle it must fill in ca.crt
   duration: 2160h
+  # A ConfigMap with the CAs to trust in place of ca.crt, such as the target of a Bundle of trust-manager.
+  # It lets you rotate the CA in three steps, during which pods may restart; see docs/how-to/tls.md.
+  trustBundle:
+    configMap: ""
+    key: ca.crt
 
 networkPolicy:
   enabled: true

@@ -38,7 +38,9 @@ http: {address: "0.0.0.0:8500"}
 dns: {address: "0.0.0.0:8600"}
 {{- if .Values.certManager.enabled }}
 tls:
-  ca: /tls/ca.crt
+  {{- with .Values.certManager.trustBundle }}
+  ca: {{ if .configMap }}/trust/{{ .key }}{{ else }}/tls/ca.crt{{ end }}
+  {{- end }}
   certificate: /tls/tls.crt
   private-key: /tls/tls.key
   allow: [{{ include "grapevine.host" . }}]

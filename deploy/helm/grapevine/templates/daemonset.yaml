@@ -51,6 +51,9 @@ spec:
             - {name: data, mountPath: /data}
             {{- if .Values.certManager.enabled }}
             - {name: tls, mountPath: /tls, readOnly: true}
+            {{- if .Values.certManager.trustBundle.configMap }}
+            - {name: trust, mountPath: /trust, readOnly: true}
+            {{- end }}
             {{- end }}
       volumes:
         - {name: config, configMap: {name: {{ include "grapevine.name" . }}}}
@@ -61,4 +64,9 @@ spec:
         {{- end }}
         {{- if .Values.certManager.enabled }}
         - {name: tls, secret: {secretName: {{ include "grapevine.name" . }}-tls}}
+        {{- with .Values.certManager.trustBundle.configMap }}
+        - {name: trust, configMap: {name: {{ quote . }}}}
+        {{- end }}
+        {{- else if .Values.certManager.trustBundle.configMap }}
+        {{- fail "certManager.trustBundle needs certManager.enabled" }}
         {{- end }}

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import java.security.cert.CertificateException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateFactory;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
 /**
  * The certificates that lead from a leaf to a trusted CA. A chain is only the leaf and a set to choose from, in any order and
  * with any extras (RFC 8446, section 4.4.2). The JDK gives up on a chain that looks ordered and is not valid, and never tells
- * which certificates it has used, so the choice is made here. Whether to trust the result remains the JDK's decision.
+ * which certificates it has used, so the choice is made here. Validating a path remains the JDK's work.
  *
  * @param certificates the leaf, and then each one's issuer, without the trusted CA
  */
@@ -82,15 +83,25 @@ record CertificatePath(List<X509Certificate> certificates, X509Certificate autho
 
     private boolean isValid(Instant now) {
         try {
+            validate(now);
+            return true;
+        } catch (CertificateException e) {
+            return false;
+        }
+    }
+
+    /** Validates as RFC 5280 does in section 6, which leaves out the trusted CA's dates. They count here unless it is a root. */
+    void validate(Instant now) throws CertificateException {
+        if (certificates.getFirst().equals(authority)) return; // a self-signed leaf
+        try {
             for (X509Certificate each : withoutRoot()) each.checkValidity(Date.from(now));
             PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(authority, null)));
             parameters.setRevocationEnabled(false);
             parameters.setDate(Date.from(now));
             CertPathValidator.getInstance("PKIX")
                     .validate(CertificateFactory.getInstance("X.509").generateCertPath(certificates), parameters);
-            return true;
         } catch (GeneralSecurityException e) {
-            return false;
+            throw new CertificateException("PKIX path validation failed: " + e.getMessage(), e);
         }
     }
 

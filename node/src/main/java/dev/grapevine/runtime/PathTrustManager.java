@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import java.util.Optional;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -29,11 +30,12 @@ final class PathTrustManager extends X509ExtendedTrustManager {
         CertificateException refusal = null;
         for (X509ExtendedTrustManager manager : managers) {
             try {
-                check.run(
-                        manager,
-                        CertificatePath.find(List.of(chain), List.of(manager.getAcceptedIssuers()), Instant.now())
-                                .map(path -> path.certificates().toArray(X509Certificate[]::new))
-                                .orElse(chain));
+                Instant now = Instant.now();
+                Optional<CertificatePath> path =
+                        CertificatePath.find(List.of(chain), List.of(manager.getAcceptedIssuers()), now);
+                check.run(manager, path.map(found -> found.certificates().toArray(X509Certificate[]::new)).orElse(chain));
+                // The manager may have stopped halfway, at a trusted intermediate CA that has expired.
+                if (path.isPresent()) path.get().validate(now);
                 return;
             } catch (CertificateException e) {
                 if (refusal == null) refusal = e;

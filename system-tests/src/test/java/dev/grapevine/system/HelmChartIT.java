@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +29,9 @@ class HelmChartIT {
     private static final String REQUIRED = "image.repository=registry.example.org/grapevine,existingSecret=agents";
     private static final String OPTIONS = REQUIRED
             + ",certManager.enabled=true,certManager.issuerRef.name=internal,podMonitor.enabled=true,podMonitor.labels.release=prometheus,podDisruptionBudget.minAvailable=2,settings.dns.ttl=5s,networkPolicy.members[0].podSelector.matchLabels.app=orders";
+
+    private static final String TRUST_BUNDLE =
+            ",certManager.trustBundle.configMap=authorities,certManager.trustBundle.key=bundle.pem";
 
     @TempDir
     private static Path folder;
@@ -51,8 +55,11 @@ class HelmChartIT {
 
     @Test
     void passesLint() throws Exception {
-        for (String values :
-                List.of(REQUIRED, OPTIONS, REQUIRED + ",dataHostPath=/var/lib/grapevine,networkPolicy.enabled=false"))
+        for (String values : List.of(
+                REQUIRED,
+                OPTIONS,
+                OPTIONS + TRUST_BUNDLE,
+                REQUIRED + ",dataHostPath=/var/lib/grapevine,networkPolicy.enabled=false"))
             helm(0, "lint --strict --kube-version=1.30.0", values);
     }
 
@@ -63,6 +70,7 @@ class HelmChartIT {
         assertThat(helm(1, "install a", REQUIRED + ",certManager.enabled=true"))
                 .contains("set certManager.issuerRef.name");
         assertThat(helm(1, "install a", REQUIRED + ",certManager.enable=true")).contains("enable", "not allowed");
+        assertThat(helm(1, "install a", REQUIRED + TRUST_BUNDLE)).contains("needs certManager.enabled");
     }
 
     @Test
@@ -77,22 +85,7 @@ class HelmChartIT {
     void agentsFindEachOtherWithTheCertificateThatTheChartAsksFor() throws Exception {
         install("with-tls", OPTIONS);
         JsonNode request = spec("cert-manager.io", "with-tls", "certificates");
-        CertificateAuthority ca = new CertificateAuthority(folder.resolve("pki"));
-        ca.create(Instant.now().plus(Duration.ofDays(2)));
-        ca.issue(
-                "agent",
-                List.of(request.at("/dnsNames/0").asString()),
-                Instant.now().plus(Duration.ofDays(1)));
-        addSecret(
-                "with-tls",
-                request.get("secretName").asString(),
-                Map.of(
-                        "ca.crt",
-                        Files.readString(ca.certificate(CertificateAuthority.CA)),
-                        "tls.crt",
-                        Files.readString(ca.certificate("agent")),
-                        "tls.key",
-                        Files.readString(ca.privateKey("agent"))));
+        addSecret("with-tls", request.get("secretName").asString(), issueFromANewCa(request));
         addSecret("with-tls", "agents", Map.of("http-token", "write", "http-read-token", "read"));
         assertThat(runAgents("with-tls", 3, 4)).contains("grapevine_certificate_remaining");
         assertThat(spec("policy", "with-tls", "poddisruptionbudgets").get("selector"))
@@ -101,23 +94,73 @@ class HelmChartIT {
                         spec("networking.k8s.io", "with-tls", "networkpolicies").get("podSelector"));
     }
 
-    /** Returns the metrics of the first agent, once it knows the second and passes its probes. */
+    /** The second step of a rotation: one agent has the Secret from before, and the other starts with the new one. */
+    @Test
+    void withATrustBundleAgentsOfTheOldAndTheNewCaFindEachOther() throws Exception {
+        String namespace = "with-bundle";
+        install(namespace, OPTIONS + TRUST_BUNDLE);
+        JsonNode request = spec("cert-manager.io", namespace, "certificates");
+        String secret = request.get("secretName").asString();
+        Map<String, String> old = issueFromANewCa(request);
+        Map<String, String> renewed = issueFromANewCa(request);
+        addSecret(namespace, secret, old);
+        addSecret(namespace, "agents", Map.of("http-token", "write", "http-read-token", "read"));
+        String resources = "/api/v1/namespaces/" + namespace;
+        Map<String, String> bundle = Map.of("bundle.pem", old.get("ca.crt") + renewed.get("ca.crt"));
+        server.send(
+                "POST",
+                resources + "/configmaps",
+                JsonMapper.shared()
+                        .writeValueAsString(Map.of("metadata", Map.of("name", "authorities"), "data", bundle)));
+
+        runAgents(
+                namespace,
+                5,
+                6,
+                () -> server.send(
+                        "PATCH",
+                        resources + "/secrets/" + secret,
+                        JsonMapper.shared().writeValueAsString(Map.of("stringData", renewed))));
+    }
+
+    /** Returns the entries of the Secret with which cert-manager answers a Certificate. */
+    private static Map<String, String> issueFromANewCa(JsonNode request) throws Exception {
+        CertificateAuthority ca = new CertificateAuthority(Files.createTempDirectory(folder, "pki"));
+        ca.create(Instant.now().plus(Duration.ofDays(2)));
+        ca.issue(
+                "agent",
+                List.of(request.at("/dnsNames/0").asString()),
+                Instant.now().plus(Duration.ofDays(1)));
+        return Map.of(
+                "ca.crt", Files.readString(ca.certificate(CertificateAuthority.CA)),
+                "tls.crt", Files.readString(ca.certificate("agent")),
+                "tls.key", Files.readString(ca.privateKey("agent")));
+    }
+
     private static String runAgents(String namespace, int first, int second) throws Exception {
+        return runAgents(namespace, first, second, () -> "");
+    }
+
+    /** Returns the metrics of the first agent, once it knows the second and passes its probes. */
+    private static String runAgents(String namespace, int first, int second, Callable<String> betweenStarts)
+            throws Exception {
         JsonNode template = spec("apps", namespace, "daemonsets").get("template");
         FakeKubelet kubelet = new FakeKubelet(server, network, folder, namespace);
-        try (ChildProcess one = kubelet.run(template, first);
-                ChildProcess other = kubelet.run(template, second)) {
-            one.awaitOutput("is listening");
-            other.awaitOutput("is listening");
-            String metrics = "/v1/agent/metrics?format=prometheus&token=read";
-            Conditions.within(Duration.ofMinutes(2)).untilAsserted(() -> {
-                for (JsonNode probe : template.findValues("httpGet"))
-                    get(first, probe.get("path").asString());
-                assertThat(get(first, metrics))
-                        .contains("grapevine_members{node=\"node-" + first + "\",status=\"alive\"} 2")
-                        .doesNotContainPattern("grapevine_unhealthy\\{.*} [1-9]");
-            });
-            return get(first, metrics);
+        try (ChildProcess one = kubelet.run(template, first)) {
+            betweenStarts.call();
+            try (ChildProcess other = kubelet.run(template, second)) {
+                one.awaitOutput("is listening");
+                other.awaitOutput("is listening");
+                String metrics = "/v1/agent/metrics?format=prometheus&token=read";
+                Conditions.within(Duration.ofMinutes(2)).untilAsserted(() -> {
+                    for (JsonNode probe : template.findValues("httpGet"))
+                        get(first, probe.get("path").asString());
+                    assertThat(get(first, metrics))
+                            .contains("grapevine_members{node=\"node-" + first + "\",status=\"alive\"} 2")
+                            .doesNotContainPattern("grapevine_unhealthy\\{.*} [1-9]");
+                });
+                return get(first, metrics);
+            }
         }
     }
 

@@ -68,18 +68,18 @@ class CertificateChainsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            root            | leaf root
-            root            | leaf issuing-expired issuing-other-key
-            root            | leaf issuing-future issuing-forged issuing-no-ca
-            root            | leaf issuing-by-no-ca no-ca issuing-too-deep shallow
-            old-root        | leaf issuing cross-expired root
-            namesake        | leaf issuing root
-            issuing-expired | leaf issuing-expired
+            root                 | leaf root
+            root                 | leaf issuing-expired issuing-other-key
+            root                 | leaf issuing-future issuing-forged issuing-no-ca
+            root                 | leaf issuing-by-no-ca no-ca issuing-too-deep shallow
+            old-root             | leaf issuing cross-expired root
+            namesake             | leaf issuing root
+            issuing-expired      | leaf issuing-expired
+            issuing-expired root | leaf issuing-future
             """)
     void aChainWithoutAValidPathIsRefused(String trusted, String chain) throws Exception {
         TlsCredentials node = load(trusted, chain).current();
-        assertThat(node.fault() != null || node.identity().notAfterMillis() < System.currentTimeMillis())
-                .isTrue();
+        assertThat(node.fault()).isNotNull();
         // The peer accepts the node, whatever that sends, so the refusal is the node's.
         SSLContext peer =
                 Hierarchy.LEAF.jdkContext(Hierarchy.of(chain.substring("leaf".length())), Hierarchy.of("leaf"));
