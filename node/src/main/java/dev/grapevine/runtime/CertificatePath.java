@@ -1,8 +1,8 @@
 package dev.grapevine.runtime;
 
-import java.security.cert.CertificateException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;

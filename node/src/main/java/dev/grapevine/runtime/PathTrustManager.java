@@ -1,11 +1,11 @@
 package dev.grapevine.runtime;
 
-import java.util.Optional;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -33,7 +33,10 @@ final class PathTrustManager extends X509ExtendedTrustManager {
                 Instant now = Instant.now();
                 Optional<CertificatePath> path =
                         CertificatePath.find(List.of(chain), List.of(manager.getAcceptedIssuers()), now);
-                check.run(manager, path.map(found -> found.certificates().toArray(X509Certificate[]::new)).orElse(chain));
+                check.run(
+                        manager,
+                        path.map(found -> found.certificates().toArray(X509Certificate[]::new))
+                                .orElse(chain));
                 // The manager may have stopped halfway, at a trusted intermediate CA that has expired.
                 if (path.isPresent()) path.get().validate(now);
                 return;

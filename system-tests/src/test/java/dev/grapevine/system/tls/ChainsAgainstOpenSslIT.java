@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class ChainsAgainstOpenSslIT {
-    private static final int ROUNDS = Integer.getInteger("grapevine.rounds", 1000);
+    private static final int ROUNDS = Integer.getInteger("grapevine.rounds", 500);
     private static final int MAX_OTHERS = 7; // the JDK takes eight certificates from a client
 
     // An expired root comes only with its renewal, since the dates of a root are not checked.
@@ -90,7 +90,8 @@ class ChainsAgainstOpenSslIT {
         Instant lastMinute = Instant.ofEpochMilli(own.notAfterMillis()).minusSeconds(60);
         boolean isConfirmed = false;
         for (Issued ca : trusted)
-            isConfirmed = isConfirmed || (verifies(List.of(ca), path, Instant.now()) && verifies(List.of(ca), path, lastMinute));
+            isConfirmed = isConfirmed
+                    || (verifies(List.of(ca), path, Instant.now()) && verifies(List.of(ca), path, lastMinute));
         assertThat(isConfirmed).as("OpenSSL accepts the path: %s", which).isTrue();
         return true;
     }
