@@ -5,6 +5,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Map;
 import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -14,12 +15,13 @@ import org.springframework.util.ClassUtils;
 final class Boot3HealthIndicator implements FactoryBean<Object> {
     static final String INTERFACE = "org.springframework.boot.actuate.health.HealthIndicator";
 
-    private final Grapevine node;
+    private final ObjectProvider<Grapevine> nodes;
     private final Class<?> indicator =
             ClassUtils.resolveClassName(INTERFACE, getClass().getClassLoader());
 
-    Boot3HealthIndicator(Grapevine node) {
-        this.node = node;
+    /** Spring creates this factory whenever it looks for beans by type, also for those that the node needs, such as SSL bundles. */
+    Boot3HealthIndicator(ObjectProvider<Grapevine> nodes) {
+        this.nodes = nodes;
     }
 
     @Override
@@ -29,11 +31,12 @@ final class Boot3HealthIndicator implements FactoryBean<Object> {
 
     @Override
     public Object getObject() {
+        Grapevine node = nodes.getObject();
         return Proxy.newProxyInstance(
                 indicator.getClassLoader(), new Class<?>[] {indicator}, (proxy, method, arguments) -> {
                     if (method.isDefault()) return InvocationHandler.invokeDefault(proxy, method, arguments);
                     return switch (method.getName()) {
-                        case "health" -> health(method.getReturnType());
+                        case "health" -> health(node, method.getReturnType());
                         case "equals" -> isSame(proxy, arguments[0]);
                         default -> method.invoke(this, arguments);
                     };
@@ -45,7 +48,7 @@ final class Boot3HealthIndicator implements FactoryBean<Object> {
         return proxy == other;
     }
 
-    private Object health(Class<?> health) throws ReflectiveOperationException {
+    private static Object health(Grapevine node, Class<?> health) throws ReflectiveOperationException {
         HealthReport report = HealthReport.of(node);
         Object builder = health.getMethod("status", String.class).invoke(null, report.status());
         builder.getClass().getMethod("withDetails", Map.class).invoke(builder, report.details());

@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import dev.grapevine.settings.SettingTable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -39,8 +40,8 @@ class GrapevineAutoConfiguration {
     }
 
     @Bean
-    static PemBundleStoreType grapevinePemBundleStoreType(Environment environment) {
-        return new PemBundleStoreType(environment);
+    static PemBundleStoreType grapevinePemBundleStoreType() {
+        return new PemBundleStoreType();
     }
 
     @Bean
@@ -110,7 +111,7 @@ class GrapevineAutoConfiguration {
     @ConditionalOnExpression("${management.health.grapevine.enabled:${management.health.defaults.enabled:true}}")
     static class Boot3Health {
         @Bean
-        Boot3HealthIndicator grapevineHealthIndicator(Grapevine node) {
+        Boot3HealthIndicator grapevineHealthIndicator(ObjectProvider<Grapevine> node) {
             return new Boot3HealthIndicator(node);
         }
     }

@@ -4,17 +4,21 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.ssl.PemSslBundleProperties;
 import org.springframework.boot.autoconfigure.ssl.SslProperties;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.EnvironmentAware;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.StandardEnvironment;
 
 /**
  * Lets Spring load the node's PEM bundle whatever the order of its certificates. Spring puts them into a key store in memory,
  * and the default type, PKCS #12, refuses all but an ordered chain without duplicates. JKS takes any. Reading the files
  * ourselves would not do, since Actuator opens the key store of every bundle.
  */
-final class PemBundleStoreType implements BeanPostProcessor {
-    private final Environment environment;
+final class PemBundleStoreType implements BeanPostProcessor, EnvironmentAware {
+    private Environment environment = new StandardEnvironment(); // until Spring sets the application's
 
-    PemBundleStoreType(Environment environment) {
+    /** A constructor's argument could make Spring create the application's factory beans before its post-processors. */
+    @Override
+    public void setEnvironment(Environment environment) {
         this.environment = environment;
     }
 

@@ -93,7 +93,7 @@ class SslBundleIT {
     }
 
     @Test
-    void aPemBundleMayHaveTheRootFirstAndTwiceAndActuatorCanStillReadIt() throws Exception {
+    void aPemBundleMayHaveTheRootFirstAndTwiceAndStaysReadableForOthers() throws Exception {
         String root = Files.readString(ca.certificate("ca"));
         Files.writeString(ca.certificate("a"), root + Files.readString(ca.certificate("a")) + root);
         application
