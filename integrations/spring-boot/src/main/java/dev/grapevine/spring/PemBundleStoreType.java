@@ -24,11 +24,13 @@ final class PemBundleStoreType implements BeanPostProcessor, EnvironmentAware {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (bean instanceof SslProperties ssl)
-            Binder.get(environment)
+        if (bean instanceof SslProperties ssl) {
+            String own = Binder.get(environment)
                     .bind("grapevine.tls.bundle", String.class)
-                    .map(ssl.getBundle().getPem()::get)
-                    .ifBound(PemBundleStoreType::useJks);
+                    .orElse(null);
+            PemSslBundleProperties bundle = ssl.getBundle().getPem().get(own);
+            if (bundle != null) useJks(bundle);
+        }
         return bean;
     }
 
