@@ -30,6 +30,7 @@ import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -150,6 +151,7 @@ class SslBundleIT {
     }
 
     @Test
+    @Tag("long")
     void afterItsCaHasANewKeyANodeStillAdmitsAPeerWithThePreviousFiles() throws Exception {
         ca.issue("b", List.of(), inDays(1));
         TlsOptions previous = TlsOptions.of(new PemTlsProvider(

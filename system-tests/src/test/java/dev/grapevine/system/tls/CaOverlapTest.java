@@ -74,6 +74,7 @@ class CaOverlapTest {
     }
 
     @Test
+    @Tag("nightly")
     void aFurtherCertificateOfTheNewCaKeepsTheOverlap() throws IOException {
         start(OLD);
         renew(RENEWED);
@@ -82,6 +83,7 @@ class CaOverlapTest {
     }
 
     @Test
+    @Tag("nightly")
     void aSelfSignedCertificateThatAllMembersShareIsRenewedLikeACa() throws IOException {
         Issued first = Issued.sign(null, "orders", Issued.newKeys(), Issued.NO_CA, -1, 90);
         Issued second = Issued.sign(null, "orders", Issued.newKeys(), Issued.NO_CA, -1, 90);
