@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The applications in {@code src/test/resources/spring-cloud}, built as a user would: with Spring's BOMs and starters. */
 final class SpringBuild {
@@ -50,6 +51,7 @@ final class SpringBuild {
 
     private final Path directory;
     private final String classPath;
+    private int compilerTier = 1; // starts sooner
 
     private SpringBuild(Path directory, String classPath) {
         this.directory = directory;
@@ -59,6 +61,16 @@ final class SpringBuild {
     /** Resolves Spring MVC, Actuator and Caffeine, and these starters of Spring Cloud. */
     static SpringBuild web(Path parent, Release release, String... cloudStarters) throws Exception {
         return resolve(parent, release, webDependencies(release) + starters("cloud", cloudStarters));
+    }
+
+    /** Like {@link #web}, with the load balancer and Spring Session. */
+    static SpringBuild webWithAllFeatures(Path parent, Release release) throws Exception {
+        return resolve(
+                parent,
+                release,
+                webDependencies(release)
+                        + starters("cloud", "loadbalancer")
+                        + dependency("org.springframework.session", "spring-session-core", ""));
     }
 
     static SpringBuild gateway(Path parent, Release release) throws Exception {
@@ -84,6 +96,23 @@ final class SpringBuild {
                                 "net.javacrumbs.shedlock",
                                 "shedlock-spring",
                                 "<version>" + release.shedLock + "</version>"));
+    }
+
+    /** Resolves Spring MVC, Spring Security, and Spring Session with the store {@code jdbc}, {@code data-redis}, or none if that is empty. */
+    static SpringBuild sessions(Path parent, Release release, String store) throws Exception {
+        String module = store.isEmpty() ? "core" : store;
+        String session = release == Release.BOOT_3
+                ? dependency("org.springframework.session", "spring-session-" + module, "")
+                : store.isEmpty()
+                        ? dependency("org.springframework.boot", "spring-boot-session", "")
+                        : starters("boot", "session-" + store);
+        String database = store.equals("jdbc") ? dependency("com.h2database", "h2", "") : "";
+        return resolve(parent, release, starters("boot", release.web, "security") + session + database);
+    }
+
+    /** Resolves the fabric8 client that Spring Cloud Kubernetes uses. */
+    static SpringBuild kubernetesClient(Path parent, Release release) throws Exception {
+        return resolve(parent, release, dependency("io.fabric8", "kubernetes-client", ""));
     }
 
     private static String webDependencies(Release release) {
@@ -126,8 +155,12 @@ final class SpringBuild {
 
     /** Adds the starter and its dependencies, as this build has compiled them. */
     SpringBuild withGrapevine() {
+        return withModules(STARTER_MODULES);
+    }
+
+    SpringBuild withModules(List<String> modules) {
         StringBuilder path = new StringBuilder(classPath);
-        for (String module : STARTER_MODULES) {
+        for (String module : modules) {
             Path classes = Path.of("..", module, "target/classes").toAbsolutePath();
             assertThat(classes).as("built by scripts/long-runs spring").isDirectory();
             path.append(':').append(classes);
@@ -136,6 +169,29 @@ final class SpringBuild {
     }
 
     SpringBuild compile(String... classes) throws Exception {
+        javac(Arrays.stream(classes).map(name -> "src/test/resources/spring-cloud/" + name + ".java"));
+        return this;
+    }
+
+    /** Does what Spring Boot's build plugins do for ahead-of-time processing, and tells the application to use the result. */
+    SpringBuild processAheadOfTime(String mainClass, String... properties) throws Exception {
+        Path output = Files.createTempDirectory(directory, "aot");
+        List<String> command = new ArrayList<>(command(mainClass));
+        command.add(command.size() - 1, "org.springframework.boot.SpringApplicationAotProcessor");
+        for (String kind : List.of("sources", "resources", "classes"))
+            command.add(output.resolve(kind).toString());
+        command.addAll(List.of("c", "c"));
+        for (String property : properties) command.add("--" + property);
+        ChildProcess.run(0, new ProcessBuilder(command), Duration.ofMinutes(5));
+        SpringBuild processed = new SpringBuild(directory, classPath + ":" + output.resolve("classes"));
+        try (Stream<Path> files = Files.walk(output.resolve("sources"))) {
+            processed.javac(files.map(Path::toString).filter(name -> name.endsWith(".java")));
+        }
+        Files.writeString(directory.resolve("spring.properties"), "spring.aot.enabled=true");
+        return processed;
+    }
+
+    private void javac(Stream<String> files) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 JAVA + "c",
                 "-J-XX:TieredStopAtLevel=1",
@@ -145,8 +201,13 @@ final class SpringBuild {
                 classPath,
                 "-d",
                 directory.toString()));
-        for (String name : classes) command.add("src/test/resources/spring-cloud/" + name + ".java");
-        ChildProcess.run(0, new ProcessBuilder(command));
+        files.forEach(command::add);
+        ChildProcess.run(0, new ProcessBuilder(command), Duration.ofMinutes(5));
+    }
+
+    /** Lets the applications run with the JVM's usual JIT compilers, for a measurement. */
+    SpringBuild withOptimizingCompiler() {
+        compilerTier = 4;
         return this;
     }
 
@@ -164,7 +225,7 @@ final class SpringBuild {
         return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
+                "-XX:TieredStopAtLevel=" + compilerTier,
                 "-Xmx256m",
                 "-cp",
                 classPath,

@@ -15,13 +15,13 @@ import org.springframework.util.ClassUtils;
 final class Boot3HealthIndicator implements FactoryBean<Object> {
     static final String INTERFACE = "org.springframework.boot.actuate.health.HealthIndicator";
 
-    private final ObjectProvider<Grapevine> nodes;
+    private final ObjectProvider<Grapevine> node;
     private final Class<?> indicator =
             ClassUtils.resolveClassName(INTERFACE, getClass().getClassLoader());
 
-    /** Spring creates this factory whenever it looks for beans by type, also for those that the node needs, such as SSL bundles. */
-    Boot3HealthIndicator(ObjectProvider<Grapevine> nodes) {
-        this.nodes = nodes;
+    /** Spring creates this to learn its type, also while it processes the application ahead of time. That must not start the node. */
+    Boot3HealthIndicator(ObjectProvider<Grapevine> node) {
+        this.node = node;
     }
 
     @Override
@@ -31,12 +31,11 @@ final class Boot3HealthIndicator implements FactoryBean<Object> {
 
     @Override
     public Object getObject() {
-        Grapevine node = nodes.getObject();
         return Proxy.newProxyInstance(
                 indicator.getClassLoader(), new Class<?>[] {indicator}, (proxy, method, arguments) -> {
                     if (method.isDefault()) return InvocationHandler.invokeDefault(proxy, method, arguments);
                     return switch (method.getName()) {
-                        case "health" -> health(node, method.getReturnType());
+                        case "health" -> health(method.getReturnType());
                         case "equals" -> isSame(proxy, arguments[0]);
                         default -> method.invoke(this, arguments);
                     };
@@ -48,8 +47,8 @@ final class Boot3HealthIndicator implements FactoryBean<Object> {
         return proxy == other;
     }
 
-    private static Object health(Grapevine node, Class<?> health) throws ReflectiveOperationException {
-        HealthReport report = HealthReport.of(node);
+    private Object health(Class<?> health) throws ReflectiveOperationException {
+        HealthReport report = HealthReport.of(node.getObject());
         Object builder = health.getMethod("status", String.class).invoke(null, report.status());
         builder.getClass().getMethod("withDetails", Map.class).invoke(builder, report.details());
         return builder.getClass().getMethod("build").invoke(builder);
