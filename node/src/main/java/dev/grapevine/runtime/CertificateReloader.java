@@ -63,7 +63,7 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
     }
 
     /**
-     * @param caOverlap how long a {@link CaOverlap} lasts
+     * @param caOverlap how long a {@code CaOverlap} lasts
      * @param simulated null outside a simulation; in one, call {@link #reload} instead of {@link #watch}
      */
     public CertificateReloader(

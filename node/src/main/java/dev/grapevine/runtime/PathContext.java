@@ -18,8 +18,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TLS context that takes its own chain and those of peers in any order; see {@link CertificatePath}. Unlike other contexts it
- * tells what it is made of, so that two can be combined in a {@link CaOverlap}.
+ * A TLS context that takes its own chain and those of peers in any order; see {@code CertificatePath}. Unlike other contexts it
+ * tells what it is made of, so that two can be combined in a {@code CaOverlap}.
  */
 public final class PathContext extends SSLContext {
     final @Nullable CertifiedKey key;

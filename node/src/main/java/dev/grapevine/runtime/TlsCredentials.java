@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param chain the certificates that this node depends on: its own, and then the intermediate CAs on its path
  * @param authorities the CAs that the context trusts; empty if they are unknown
- * @param caIds a hash of the CA at the end of that path, if it is known; in a {@link CaOverlap}, then that of the previous CA.
+ * @param caIds a hash of the CA at the end of that path, if it is known; in a {@code CaOverlap}, then that of the previous CA.
  *     A client offers its ids with ALPN (RFC 7301), and a server answers with the first of its own that was offered. The
  *     extension that TLS has for this purpose lists the names of CAs, which stay the same in a renewal
  * @param fault why the context rejects that chain, as the rest of a sentence about this node; null if it does not

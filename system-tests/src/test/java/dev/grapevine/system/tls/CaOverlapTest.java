@@ -52,8 +52,8 @@ class CaOverlapTest {
         Issued leaf = trusted[0].leaf(90);
         other.deliver(List.of(trusted), List.of(leaf), leaf);
         TlsCredentials peer = TlsCredentials.check(other.provider().context());
-        boolean dials = Handshakes.dial(node.current(), peer.newEngine()).isPresent();
-        assertThat(Handshakes.accept(node.current(), peer.newEngine()).isPresent())
+        boolean dials = MemoryHandshake.dial(node.current(), peer.newEngine()).isPresent();
+        assertThat(MemoryHandshake.accept(node.current(), peer.newEngine()).isPresent())
                 .isEqualTo(dials);
         return dials;
     }
@@ -94,7 +94,7 @@ class CaOverlapTest {
         files.deliver(List.of(second), List.of(second), second);
         node.reload(renewals::add);
         assertThat(renewals).hasSize(1);
-        assertThat(Handshakes.dial(node.current(), peer.newEngine())).isPresent();
+        assertThat(MemoryHandshake.dial(node.current(), peer.newEngine())).isPresent();
     }
 
     @Test

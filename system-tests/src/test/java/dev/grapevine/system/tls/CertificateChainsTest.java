@@ -61,7 +61,7 @@ class CertificateChainsTest {
                         Set.of("cross", "issuing-expiring").contains(firstToExpire)
                                 ? List.of(NodeHealth.Kind.CERTIFICATE_EXPIRING)
                                 : List.of());
-        assertThat(Handshakes.dial(node.current(), peer(chain).createSSLEngine())
+        assertThat(MemoryHandshake.dial(node.current(), peer(chain).createSSLEngine())
                         .map(PeerIdentity::notAfterMillis))
                 .contains(end);
     }
@@ -83,14 +83,14 @@ class CertificateChainsTest {
         // The peer accepts the node, whatever that sends, so the refusal is the node's.
         SSLContext peer =
                 Hierarchy.LEAF.jdkContext(Hierarchy.of(chain.substring("leaf".length())), Hierarchy.of("leaf"));
-        assertThat(Handshakes.dial(node, peer.createSSLEngine())).isEmpty();
+        assertThat(MemoryHandshake.dial(node, peer.createSSLEngine())).isEmpty();
     }
 
     @Test
     void aCrossCertificateIsSentForThePeersThatNeedIt() throws Exception {
         TlsCredentials node = load("root", "cross leaf issuing").current();
         SSLContext peer = Hierarchy.LEAF.jdkContext(Hierarchy.of("issuing cross"), Hierarchy.of("old-root"));
-        assertThat(Handshakes.accept(node, peer.createSSLEngine())).isPresent();
+        assertThat(MemoryHandshake.accept(node, peer.createSSLEngine())).isPresent();
     }
 
     @Test
@@ -105,6 +105,6 @@ class CertificateChainsTest {
         SSLContext context = peer("leaf issuing cross-expired");
         TlsCredentials node = TlsCredentials.check(context);
         assertThat(node.identity().notAfterMillis()).isEqualTo(Hierarchy.LEAF.notAfterMillis());
-        assertThat(Handshakes.accept(node, context.createSSLEngine())).contains(node.identity());
+        assertThat(MemoryHandshake.accept(node, context.createSSLEngine())).contains(node.identity());
     }
 }

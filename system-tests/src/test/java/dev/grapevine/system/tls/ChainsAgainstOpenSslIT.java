@@ -75,7 +75,7 @@ class ChainsAgainstOpenSslIT {
         boolean works = node.fault() == null && own.notAfterMillis() > System.currentTimeMillis();
 
         SSLContext peer = Hierarchy.LEAF.jdkContext(others, Hierarchy.of("leaf"));
-        assertThat(Handshakes.dial(node, peer.createSSLEngine()))
+        assertThat(MemoryHandshake.dial(node, peer.createSSLEngine()))
                 .as("a peer's chain counts as the node's own does: %s", which)
                 .isEqualTo(works ? Optional.of(own) : Optional.empty());
         if (!works) {

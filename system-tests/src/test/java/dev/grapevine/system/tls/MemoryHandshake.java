@@ -12,11 +12,11 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 
 /** TLS handshakes in memory. */
-final class Handshakes {
+final class MemoryHandshake {
     private static final int BUFFER_BYTES = 1 << 16;
     private static final int MAX_FLIGHTS = 3;
 
-    private Handshakes() {}
+    private MemoryHandshake() {}
 
     /** Returns what a member learns of a peer that it dials; empty if either refuses the other. */
     static Optional<PeerIdentity> dial(TlsCredentials member, SSLEngine peer) {
