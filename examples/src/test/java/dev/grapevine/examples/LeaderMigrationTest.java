@@ -116,6 +116,16 @@ class LeaderMigrationTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void aNewPodThatHasTheLockWaitsForTheOldLeader(SimulatedCluster cluster) {
+        Pods pods = new Pods(cluster, Release.LEASE);
+        List<String> old = List.copyOf(pods.leaders);
+
+        for (int pod = 0; pod < 3; pod++) if (!old.contains(cluster.node(pod).name())) pods.replace(pod, Release.BOTH);
+
+        cluster.always("the old pod leads alone", ofSeconds(30), () -> pods.leaders.equals(Set.copyOf(old)));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     void withoutTheMiddleReleaseTwoPodsLead(SimulatedCluster cluster) {
         Pods pods = new Pods(cluster, Release.LEASE);
 
