@@ -69,7 +69,7 @@ class ArchitectureTest {
             entry("serf-agent", Set.of("core", "node", "serf")),
             entry("agent", Set.of("core", "node", "micrometer", "seeds", "tls")),
             entry("inspect", Set.of("core", "node", "agent", "serf", "redis", "cassandra", "bitcoin")),
-            entry("examples", Set.of("core", "node")),
+            entry("examples", Set.of("core", "node", "coordination")),
             entry(
                     "cli",
                     Set.of(
