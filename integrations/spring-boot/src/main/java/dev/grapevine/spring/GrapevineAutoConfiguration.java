@@ -40,6 +40,11 @@ class GrapevineAutoConfiguration {
     }
 
     @Bean
+    static PemBundleStoreType grapevinePemBundleStoreType() {
+        return new PemBundleStoreType();
+    }
+
+    @Bean
     TestIsolation grapevineTestIsolation() {
         return new TestIsolation();
     }
