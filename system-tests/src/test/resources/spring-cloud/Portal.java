@@ -14,6 +14,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.annotation.web.configuration.WebSecurityCustomizer;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.context.HttpSessionSecurityContextRepository;
 import org.springframework.security.web.csrf.CsrfToken;
@@ -40,6 +41,11 @@ public class Portal {
                 .build();
     }
 
+    @Bean
+    WebSecurityCustomizer withoutSecurity() {
+        return web -> web.ignoring().requestMatchers("/plain");
+    }
+
     public record Cart(String item) implements Serializable {}
 
     @RestController
@@ -64,7 +70,7 @@ public class Portal {
         }
 
         /** Performs steps such as {@code set:a:1}, and returns their results. */
-        @GetMapping("/do")
+        @GetMapping({"/do", "/plain"})
         public String perform(@RequestParam List<String> steps, HttpServletRequest request) throws InterruptedException {
             List<String> results = new ArrayList<>();
             for (String step : steps) {

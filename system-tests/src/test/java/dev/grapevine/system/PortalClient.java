@@ -13,7 +13,7 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 
-/** Times the requests of one logged-in user. It uses plain sockets, since the JDK's client takes longer than the server. */
+/** Times the requests of one user, who is logged in or passes no security filter. It uses plain sockets, since the JDK's client takes longer than the server. */
 final class PortalClient implements AutoCloseable {
     /** What a request does. The first sends no cookie, and so shows the time that no store can save. */
     enum Kind {
@@ -25,11 +25,13 @@ final class PortalClient implements AutoCloseable {
     private record Connection(Socket socket, BufferedReader in) {}
 
     private final List<Connection> connections = new ArrayList<>();
+    private final String path;
     private String cookie = "";
     private int requests;
     private int written;
 
-    PortalClient(List<SpringProcess> instances) throws IOException {
+    PortalClient(List<SpringProcess> instances, boolean isLoggedIn) throws IOException {
+        path = isLoggedIn ? "/do" : "/plain";
         for (SpringProcess instance : instances) {
             Socket socket = new Socket("127.0.0.1", instance.awaitReady().port());
             socket.setTcpNoDelay(true);
@@ -59,7 +61,7 @@ final class PortalClient implements AutoCloseable {
 
     private String send(String steps, String header) throws IOException {
         Connection connection = connections.get(requests++ % connections.size());
-        String request = "GET /do?steps=" + steps + " HTTP/1.1\r\nHost: portal\r\n" + header + "\r\n\r\n";
+        String request = "GET " + path + "?steps=" + steps + " HTTP/1.1\r\nHost: portal\r\n" + header + "\r\n\r\n";
         connection.socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         int length = 0;
         for (String line; !(line = connection.in.readLine()).isEmpty(); ) {

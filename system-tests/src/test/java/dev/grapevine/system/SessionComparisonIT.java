@@ -33,8 +33,8 @@ class SessionComparisonIT {
             "spring.security.user.password=secret",
             "server.tomcat.max-keep-alive-requests=-1",
             "server.tomcat.keep-alive-timeout=10m");
-    private static final int ROUNDS = Integer.getInteger("grapevine.rounds", 12);
-    private static final Duration SAMPLE = Duration.ofSeconds(3);
+    private static final int ROUNDS = Integer.getInteger("grapevine.rounds", 28);
+    private static final Duration SAMPLE = Duration.ofSeconds(2);
 
     private final Deque<AutoCloseable> processes = new ArrayDeque<>();
 
@@ -125,7 +125,7 @@ class SessionComparisonIT {
         assertThat(Path.of("../docs/how-to/sessions.md")).content().contains(table);
     }
 
-    /** Prints the median time of a logged-in user's requests, which go to three instances in turn. The first half is warm-up. */
+    /** Prints the median time of requests that go to three instances in turn. All rounds but the last five are warm-up. */
     @Test
     void measure() throws Exception {
         SpringBuild redis = build(Release.BOOT_4, "data-redis").withOptimizingCompiler();
@@ -139,22 +139,23 @@ class SessionComparisonIT {
             onRedis.add(start(redis, server));
             onGrapevine.add(start(grapevine, "grapevine.bind=" + seed, "grapevine.seeds=" + String.join(",", seeds)));
         }
-        Map<String, List<Double>> micros = new TreeMap<>();
-        try (PortalClient first = new PortalClient(onRedis);
-                PortalClient second = new PortalClient(onGrapevine)) {
-            for (int round = 0; round < ROUNDS; round++)
-                for (PortalClient.Kind kind : PortalClient.Kind.values()) {
-                    micros.computeIfAbsent(kind + " Redis", name -> new ArrayList<>())
-                            .add(first.medianMicros(kind, SAMPLE));
-                    micros.computeIfAbsent(kind + " Grapevine", name -> new ArrayList<>())
-                            .add(second.medianMicros(kind, SAMPLE));
+        Map<String, PortalClient> clients = new TreeMap<>(Map.of(
+                "logged in, Redis", new PortalClient(onRedis, true),
+                "logged in, Grapevine", new PortalClient(onGrapevine, true),
+                "plain, Redis", new PortalClient(onRedis, false),
+                "plain, Grapevine", new PortalClient(onGrapevine, false)));
+        clients.values().forEach(processes::push);
+        Map<String, List<Long>> micros = new TreeMap<>();
+        for (int round = 0; round < ROUNDS; round++)
+            for (PortalClient.Kind kind : PortalClient.Kind.values())
+                for (Map.Entry<String, PortalClient> client : clients.entrySet()) {
+                    Duration time = kind == PortalClient.Kind.NO_SESSION ? SAMPLE.dividedBy(4) : SAMPLE;
+                    micros.computeIfAbsent(kind + ", " + client.getKey(), name -> new ArrayList<>())
+                            .add(Math.round(client.getValue().medianMicros(kind, time)));
                 }
-        }
         micros.forEach((name, samples) -> System.out.printf(
-                "| %s | %.0f µs | %s |%n",
-                name,
-                samples.stream().skip(ROUNDS / 2).sorted().toList().get(ROUNDS / 4),
-                samples.stream().map(Math::round).toList()));
+                "| %s | %d us | %s |%n",
+                name, samples.stream().skip(ROUNDS - 5L).sorted().toList().get(2), samples));
     }
 
     private SpringBuild build(Release release, String store) throws Exception {

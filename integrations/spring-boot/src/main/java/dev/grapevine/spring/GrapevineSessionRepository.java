@@ -33,6 +33,8 @@ final class GrapevineSessionRepository
     private static final Set<String> PRINCIPAL_ATTRIBUTES =
             Set.of(PRINCIPAL_NAME_INDEX_NAME, "SPRING_SECURITY_CONTEXT");
 
+    private static final long RESOLUTION_MILLIS = 1_000;
+
     private final Grapevine node;
     private final SessionStore store;
     private final BoundedStaleness staleness;
@@ -126,9 +128,10 @@ final class GrapevineSessionRepository
 
         boolean hasNewTimeout = !data.timeout().equals(current.data().timeout());
         WriteResult last = null;
-        if (changes.accessedMillis() != current.accessedMillis() || hasNewTimeout) {
+        long sinceMillis = changes.accessedMillis() - current.accessedMillis();
+        if (sinceMillis < 0 || sinceMillis > resolutionMillis(data.timeout()) || hasNewTimeout) {
             var touch = store.touch(key, changes.accessedMillis(), current.accessedMillis(), data.timeout(), nowMillis);
-            if (hasNewId || changes.accessedMillis() < current.accessedMillis()) last = await(touch, null);
+            if (hasNewId || sinceMillis < 0) last = await(touch, null);
         }
         // Each write is accepted before the next is made, so a quota leaves no session that is half there.
         if (hasNewId) last = await(store.addId(id, key), last);
@@ -144,6 +147,11 @@ final class GrapevineSessionRepository
 
         session.onSaved(saved);
         if (last != null) staleness.awaitVisible(last);
+    }
+
+    /** The requests for one page need not each replicate their time. */
+    private static long resolutionMillis(Duration timeout) {
+        return timeout.isNegative() ? RESOLUTION_MILLIS : Math.min(RESOLUTION_MILLIS, timeout.toMillis() / 100);
     }
 
     private static @Nullable WriteResult await(

@@ -266,6 +266,12 @@ class SessionRepositoryTest {
         assertThat(cluster.now()).isEqualTo(start);
         cluster.runFor(ofSeconds(1));
         assertThat(cluster.node(1).state().status().sentBytes() - sentBytes).isBetween(1L, 1_000L);
+
+        Instant accessed = shop.apply(0).sessions.findById(id).getLastAccessedTime();
+        shop.apply(0).touch(id);
+        assertThat(shop.apply(0).sessions.findById(id).getLastAccessedTime())
+                .as("a second later")
+                .isEqualTo(accessed);
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
