@@ -8,7 +8,10 @@ import java.io.InvalidClassException;
 import java.io.ObjectInputFilter;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
+import java.io.OutputStream;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ConfigurableObjectInputStream;
@@ -22,6 +25,7 @@ final class AllowListCodec implements Codec<Object> {
     private static final List<String> DEFAULTS = List.of(
             "java.lang.*",
             "java.math.*",
+            "java.net.Inet*",
             "java.net.URI",
             "java.net.URL",
             "java.sql.Date",
@@ -33,11 +37,14 @@ final class AllowListCodec implements Codec<Object> {
             "java.util.concurrent.locks.*",
             "net.minidev.json.JSONArray",
             "net.minidev.json.JSONObject",
+            "org.springframework.context.support.DefaultMessageSourceResolvable",
             "org.springframework.security.**",
             "org.springframework.util.LinkedCaseInsensitiveMap*",
             "org.springframework.util.LinkedMultiValueMap",
             "org.springframework.util.MultiValueMapAdapter",
-            "org.springframework.web.servlet.FlashMap");
+            "org.springframework.validation.**",
+            "org.springframework.web.servlet.FlashMap",
+            "sun.util.calendar.ZoneInfo");
 
     private static final String PROPERTY = "grapevine.session.allowed-classes";
     private static final Pattern CLASS_OR_PACKAGE = Pattern.compile("[\\p{L}\\d_$]+(\\.[\\p{L}\\d_$]+)*(\\.\\*\\*?)?");
@@ -60,12 +67,46 @@ final class AllowListCodec implements Codec<Object> {
     @Override
     public byte[] encode(Object value) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+        try (Writer out = new Writer(bytes, value)) {
             out.writeObject(value);
+            if (!out.unlisted.isEmpty())
+                throw new IOException("add " + String.join(", ", out.unlisted) + " to " + PROPERTY);
         }
         byte[] encoded = bytes.toByteArray();
         decode(encoded);
         return encoded;
+    }
+
+    /** Notes all classes that are not listed, so that one error can name them. */
+    private final class Writer extends ObjectOutputStream {
+        final Set<String> unlisted = new TreeSet<>();
+        private final Object attribute;
+
+        Writer(OutputStream out, Object attribute) throws IOException {
+            super(out);
+            this.attribute = attribute;
+            enableReplaceObject(true);
+        }
+
+        @Override
+        protected void annotateClass(Class<?> type) {
+            if (!isListed(type)) unlisted.add(type.getTypeName().replace("[]", ""));
+        }
+
+        /** Spring Security stores why a login has failed, and nobody can list every cause. Those that are not listed keep their text. */
+        @Override
+        protected Object replaceObject(Object object) {
+            if (object == attribute || !(object instanceof Throwable cause)) return object;
+            for (Class<?> type = cause.getClass(); type != Throwable.class; type = type.getSuperclass())
+                if (!isListed(type)) return new RuntimeException(cause.toString());
+            return cause;
+        }
+    }
+
+    private boolean isListed(Class<?> type) {
+        record OfClass(Class<?> serialClass, long arrayLength, long depth, long references, long streamBytes)
+                implements ObjectInputFilter.FilterInfo {}
+        return classes.checkInput(new OfClass(type, -1, 0, 0, 0)) != ObjectInputFilter.Status.REJECTED;
     }
 
     @Override

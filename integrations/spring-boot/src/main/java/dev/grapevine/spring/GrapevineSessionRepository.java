@@ -2,10 +2,12 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.WriteResult;
 import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -103,6 +105,8 @@ final class GrapevineSessionRepository
         GrapevineSession.Changes changes = session.changes();
         SessionStore.Stored before = session.stored();
         if (session.isNew()) {
+            List<NodeHealth.Reason> full = store.reasons();
+            if (!full.isEmpty()) throw new IllegalStateException(full.getFirst().message());
             write(session, changes, new SessionStore.Stored(changes.id(), "", 0, before.data()));
             return;
         }

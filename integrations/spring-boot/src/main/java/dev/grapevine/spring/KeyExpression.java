@@ -1,8 +1,11 @@
 package dev.grapevine.spring;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.aopalliance.intercept.MethodInvocation;
@@ -23,6 +26,7 @@ import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** The {@code key} of an annotation: a SpEL expression over the arguments of a call. */
 final class KeyExpression {
@@ -105,8 +109,21 @@ final class KeyExpression {
         if (value == null) throw new IllegalArgumentException("it is null");
         if (value instanceof Iterable<?> parts && !(value instanceof Comparable)) parts.forEach(KeyExpression::asText);
         String text = value.toString();
-        if (text.equals(value.getClass().getName() + "@" + Integer.toHexString(value.hashCode())))
-            throw new IllegalArgumentException("a " + value.getClass().getTypeName() + " has no toString of its own");
+        checkParts(value, text);
         return text;
+    }
+
+    private static void checkParts(@Nullable Object part, String text) {
+        if (part == null || part instanceof CharSequence) return;
+        if (text.contains(part.getClass().getName() + "@" + Integer.toHexString(part.hashCode())))
+            throw new IllegalArgumentException("a " + part.getClass().getTypeName() + " has no toString of its own");
+        if (part instanceof Optional<?> optional) checkParts(optional.orElse(null), text);
+        else if (part instanceof Collection<?> items) items.forEach(item -> checkParts(item, text));
+        else if (part instanceof Map<?, ?> map) checkParts(List.of(map.keySet(), map.values()), text);
+        else if (part instanceof Record)
+            for (RecordComponent component : part.getClass().getRecordComponents()) {
+                Method accessor = component.getAccessor();
+                if (accessor.trySetAccessible()) checkParts(ReflectionUtils.invokeMethod(accessor, part), text);
+            }
     }
 }

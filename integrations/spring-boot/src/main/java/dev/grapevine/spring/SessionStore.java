@@ -4,6 +4,8 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.MultiValueMap;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.ReplicationStatus;
 import dev.grapevine.Subscription;
 import dev.grapevine.WriteResult;
 import java.time.Duration;
@@ -50,6 +52,7 @@ final class SessionStore {
     private static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(365_000);
 
     private final Grapevine node;
+    private final List<String> collections;
     private final LwwMap<String> roots; // the keys, and for each id its key
     // By key; it expires with the session. The latest sibling counts: with LWW, a process that resumes could set the
     // time back.
@@ -60,10 +63,11 @@ final class SessionStore {
     SessionStore(Grapevine node, String namespace) {
         this.node = node;
         String name = namespace + ".sessions";
-        roots = node.state().lwwMap(name, Codec.STRING);
-        accessed = node.state().multiValueMap(name + ".accessed", Codec.LONG);
-        data = node.state().multiValueMap(name + ".attributes", Codec.BYTES);
-        principals = node.state().lwwMap(name + ".principals", Codec.STRING);
+        collections = List.of(name, name + ".accessed", name + ".attributes", name + ".principals");
+        roots = node.state().lwwMap(collections.get(0), Codec.STRING);
+        accessed = node.state().multiValueMap(collections.get(1), Codec.LONG);
+        data = node.state().multiValueMap(collections.get(2), Codec.BYTES);
+        principals = node.state().lwwMap(collections.get(3), Codec.STRING);
     }
 
     /** Returns whether a session can have this id. A client can send any. */
@@ -71,6 +75,21 @@ final class SessionStore {
         return !id.isEmpty()
                 && id.length() <= MAX_ID_CHARS
                 && id.chars().noneMatch(c -> Character.isSurrogate((char) c) || Character.isISOControl(c));
+    }
+
+    /**
+     * Reports when new sessions must be refused: once all take three times the free space. A collection may take four times that, so the
+     * sessions that exist can still change. Even a logout may first have to store a CSRF token.
+     */
+    List<NodeHealth.Reason> reasons() {
+        ReplicationStatus status = node.state().status();
+        long bytes = collections.stream().mapToLong(status::usedBytes).sum();
+        if (bytes == 0 || bytes < 3 * (status.limitBytes() - status.usedBytes())) return List.of();
+        return List.of(new NodeHealth.Reason(
+                NodeHealth.Kind.COLLECTION_FULL,
+                List.of(collections.getFirst()),
+                collections.getFirst()
+                        + " has no room for new sessions: create fewer, shorten their timeout, or raise the heap"));
     }
 
     // ---- reading ----

@@ -50,6 +50,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
         host = ExtensionHost.of(node);
         startMillis = host.driver().epochMillis();
         subscriptions.addAll(store.watch(this));
+        subscriptions.add(node.onHealthCheck(store::reasons));
         subscriptions.add(node.every(INTERVAL, this::sweep));
     }
 

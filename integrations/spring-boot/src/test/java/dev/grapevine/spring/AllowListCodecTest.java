@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.io.Serializable;
 import java.math.BigDecimal;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.Calendar;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -19,8 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.springframework.dao.EmptyResultDataAccessException;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.security.authentication.BadCredentialsException;
+import org.springframework.security.authentication.InternalAuthenticationServiceException;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.core.userdetails.User;
@@ -29,6 +34,8 @@ import org.springframework.security.web.authentication.WebAuthenticationDetails;
 import org.springframework.security.web.csrf.DefaultCsrfToken;
 import org.springframework.security.web.savedrequest.DefaultSavedRequest;
 import org.springframework.util.LinkedMultiValueMap;
+import org.springframework.validation.BeanPropertyBindingResult;
+import org.springframework.validation.BindingResult;
 
 class AllowListCodecTest {
     private static final AllowListCodec DEFAULT = new AllowListCodec(List.of(), null);
@@ -58,8 +65,10 @@ class AllowListCodecTest {
                 new DefaultSavedRequest(request),
                 new DefaultCsrfToken("h", "p", "t"),
                 new BadCredentialsException("no"),
-                new int[][] {{1}}))
-            assertThat(DEFAULT.decode(DEFAULT.encode(value))).hasSameClassAs(value);
+                new int[][] {{1}},
+                Calendar.getInstance(),
+                InetAddress.getLoopbackAddress(),
+                formError())) assertThat(DEFAULT.decode(DEFAULT.encode(value))).hasSameClassAs(value);
     }
 
     @Test
@@ -73,6 +82,24 @@ class AllowListCodecTest {
         assertThat(CARTS_READ).hasValue(0);
         assertThat(new AllowListCodec(List.of(Cart.class.getName()), null).decode(fromPeer))
                 .isEqualTo(carts);
+    }
+
+    private static BindingResult formError() {
+        BindingResult result = new BeanPropertyBindingResult(new ArrayList<>(), "list");
+        result.rejectValue("empty", "required");
+        return result;
+    }
+
+    @Test
+    void aLoginThatFailsInTheDatabaseCanBeStoredWithTheTextOfItsCause() throws IOException {
+        var failure = new InternalAuthenticationServiceException("failed", new EmptyResultDataAccessException(1));
+        assertThat((Throwable) DEFAULT.decode(DEFAULT.encode(failure)))
+                .hasSameClassAs(failure)
+                .cause()
+                .hasMessageContaining("EmptyResultDataAccessException");
+        assertThatIOException()
+                .isThrownBy(() -> DEFAULT.encode(failure.getCause()))
+                .withMessageContainingAll("NestedRuntimeException, ", "EmptyResultDataAccessException, ");
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -350,7 +351,9 @@ class GrapevineLockTest {
             assertThatThrownBy(() -> accounts.change(null, GrapevineLockTest::never))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageEndingWith("Accounts.change: it is null");
-            for (Object key : List.of(new Object(), new byte[1], List.of("a", new Object())))
+            record Ref(Object target) {}
+            for (Object key :
+                    List.of(new Object(), new byte[1], List.of("a", new Object()), new Ref(Optional.of(new byte[1]))))
                 assertThatThrownBy(() -> accounts.change(key, GrapevineLockTest::never))
                         .hasMessageEndingWith("has no toString of its own");
         });

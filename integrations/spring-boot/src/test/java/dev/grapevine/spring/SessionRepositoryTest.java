@@ -377,8 +377,23 @@ class SessionRepositoryTest {
         assertThat(List.of(id, forEver)).allMatch(shop.apply(1)::has);
     }
 
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void newSessionsLeaveRoomForThoseThatExist(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("shop").heapBytes(64 << 20));
+        Shop shop = deploy(cluster).apply(0);
+        String id = shop.logIn("ann");
+        assertThatThrownBy(() -> {
+                    while (true)
+                        shop.request(shop.logIn("crawler"), session -> session.setAttribute("page", new byte[100_000]));
+                })
+                .hasMessageStartingWith("shop.sessions has no room for new sessions");
+        assertThat(cluster.node(0).health().has(NodeHealth.Kind.COLLECTION_FULL))
+                .isTrue();
+        shop.request(id, session -> session.setAttribute("cart", new byte[300_000]));
+    }
+
     @GrapevineTest(nodes = 2, seeds = 1)
-    void aFullStoreRefusesALoginButNoLogout(SimulatedCluster cluster) {
+    void aQuotaRefusesALoginButNoLogout(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
         String id = shop.apply(0).logIn("ann");
         for (String name : List.of("shop.sessions", "shop.sessions.accessed", "shop.sessions.attributes"))

@@ -41,8 +41,7 @@ public final class SimulatedBrowser {
         MockHttpServletRequest preview = request.buildRequest(new MockServletContext());
         RequestBuilder withCookies = new WithCookies(request, cookies());
         return application.instance(instance).submit(preview.getMethod() + " " + preview.getRequestURI(), context -> {
-            MockHttpServletResponse response =
-                    MockServer.of(context).perform(withCookies).andReturn().getResponse();
+            MockHttpServletResponse response = MockServer.perform(context, withCookies, cluster);
             for (Cookie cookie : response.getCookies()) {
                 Duration expiry = cookie.getMaxAge() < 0 ? null : cluster.now().plusSeconds(cookie.getMaxAge());
                 jar.put(cookie.getName(), new Stored(cookie.getValue(), expiry));

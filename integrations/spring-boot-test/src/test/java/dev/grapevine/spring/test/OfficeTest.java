@@ -121,6 +121,10 @@ class OfficeTest {
         assertThat(office.newBrowser().cookies()).isEmpty();
         cluster.runFor(ofSeconds(10));
         assertThat(browser.send(0, get("/visits")).join().getContentAsString()).isEqualTo("1");
+
+        MockHttpServletResponse asynchronous = browser.send(0, get("/later")).join();
+        assertThat(asynchronous.getStatus()).isEqualTo(202);
+        assertThat(asynchronous.getContentAsString()).isEqualTo("done");
     }
 
     @InOffice

@@ -23,12 +23,13 @@ class CartTest {
         return browser.send(instance, get("/cart")).join().getContentAsString();
     }
 
-    @SimulatedClusterTest(seeds = 1)
+    @SimulatedClusterTest(seeds = 1, properties = "server.servlet.session.cookie.name=SID")
     void aCartOutlivesACrashButNeitherALogoutNorHalfAnHour(SimulatedApplication shop, SimulatedCluster cluster)
             throws IOException {
         SimulatedBrowser ann = shop.newBrowser();
         SimulatedBrowser bob = shop.newBrowser();
-        bob.send(0, post("/cart/tea")).join();
+        assertThat(bob.send(0, post("/cart/tea")).join().getHeader("Set-Cookie"))
+                .matches("SID=.*; HttpOnly; SameSite=Lax");
         ann.send(0, post("/cart/tea")).join();
         List.of(ann.send(1, post("/cart/milk")), ann.send(2, post("/cart/sugar")))
                 .forEach(CompletableFuture::join);
