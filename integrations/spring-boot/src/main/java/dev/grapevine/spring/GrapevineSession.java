@@ -34,6 +34,10 @@ final class GrapevineSession implements Session {
     /** What a save must write. A null value removes its attribute, and a null timeout stays as it is. */
     record Changes(
             String id, long accessedMillis, @Nullable Duration timeout, Map<String, byte @Nullable []> attributes) {
+        boolean isOnlyAccess(String storedId) {
+            return id.equals(storedId) && timeout == null && attributes.isEmpty();
+        }
+
         Changes accessedNoEarlierThan(long millis) {
             return new Changes(id, Math.max(millis, accessedMillis), timeout, attributes);
         }

@@ -110,6 +110,7 @@ final class GrapevineSessionRepository
             write(session, changes, new SessionStore.Stored(changes.id(), "", 0, before.data()));
             return;
         }
+        if (changes.isOnlyAccess(before.id()) && !needsTouch(before, changes.accessedMillis())) return;
         staleness.awaitReadable();
         SessionStore.Stored current = store.find(before.id());
         if (current == null) {
@@ -132,10 +133,9 @@ final class GrapevineSessionRepository
 
         boolean hasNewTimeout = !data.timeout().equals(current.data().timeout());
         WriteResult last = null;
-        long sinceMillis = changes.accessedMillis() - current.accessedMillis();
-        if (sinceMillis < 0 || sinceMillis > resolutionMillis(data.timeout()) || hasNewTimeout) {
+        if (needsTouch(current, changes.accessedMillis()) || hasNewTimeout) {
             var touch = store.touch(key, changes.accessedMillis(), current.accessedMillis(), data.timeout(), nowMillis);
-            if (hasNewId || sinceMillis < 0) last = await(touch, null);
+            if (hasNewId || changes.accessedMillis() < current.accessedMillis()) last = await(touch, null);
         }
         // Each write is accepted before the next is made, so a quota leaves no session that is half there.
         if (hasNewId) last = await(store.addId(id, key), last);
@@ -154,8 +154,11 @@ final class GrapevineSessionRepository
     }
 
     /** The requests for one page need not each replicate their time. */
-    private static long resolutionMillis(Duration timeout) {
-        return timeout.isNegative() ? RESOLUTION_MILLIS : Math.min(RESOLUTION_MILLIS, timeout.toMillis() / 100);
+    private static boolean needsTouch(SessionStore.Stored stored, long accessedMillis) {
+        Duration timeout = stored.data().timeout();
+        long resolution =
+                timeout.isNegative() ? RESOLUTION_MILLIS : Math.min(RESOLUTION_MILLIS, timeout.toMillis() / 100);
+        return accessedMillis < stored.accessedMillis() || accessedMillis - stored.accessedMillis() > resolution;
     }
 
     private static @Nullable WriteResult await(
