@@ -619,7 +619,7 @@ class AgentIT {
             assertThat(awaitSuccess(a, web + "?consistent").headers().firstValue("X-Consul-KnownLeader"))
                     .hasValue("true");
             assertThat(get(a, web + "?max_stale=1ns").statusCode()).isEqualTo(200);
-            // Each takes a minute to arrive. The test does not wait for them, since backpressure holds up the later ones.
+            // Each takes a minute to arrive, and backpressure holds up the later ones. So nothing waits for them.
             for (int i = 0; i < 16; i++) slow.state().lwwMap("m", Codec.BYTES).put("k" + i, new byte[64 << 10]);
 
             awaitBody(a, "/v1/state", "last known to be current");

@@ -96,7 +96,7 @@ final class AllowListCodec implements Codec<Object> {
         /** Spring Security stores why a login has failed, and nobody can list every cause. Those that are not listed keep their text. */
         @Override
         protected Object replaceObject(Object object) {
-            if (object == attribute || !(object instanceof Throwable cause)) return object;
+            if (!(object instanceof Throwable cause) || cause.equals(attribute)) return object;
             for (Class<?> type = cause.getClass(); type != Throwable.class; type = type.getSuperclass())
                 if (!isListed(type)) return new RuntimeException(cause.toString());
             return cause;
