@@ -14,11 +14,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
@@ -47,6 +50,9 @@ class RedeployIT {
     static final class Container {
         public static void main(String[] arguments) throws Exception {
             boolean isShared = arguments[0].equals("shared");
+            // Spring Boot's binder keeps the class loader of its first user. With DevTools that is the launcher.
+            if (isShared)
+                new Binder(new MapConfigurationPropertySource(Map.of("port", "1"))).bind("port", Integer.class);
             WeakReference<ClassLoader> loader = deploy(isShared, Path.of(arguments[1]));
             if (isShared) Grapevine.start("successor").every(Duration.ofMillis(1), () -> {}); // keeps the threads
             await().pollInterval(Duration.ofSeconds(2))
