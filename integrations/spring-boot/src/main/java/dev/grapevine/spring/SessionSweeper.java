@@ -65,9 +65,9 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
 
     @Override
     public void onCreated(String key) {
-        if (store.dataOf(key).createdMillis() == 0 && host.hasSynced())
-            staleness.catchUp(); // packets can overtake each other
-        boolean isOfInitialSync = store.dataOf(key).createdMillis() < startMillis;
+        if (!host.hasSynced()) return;
+        if (store.dataOf(key).createdMillis() == 0) staleness.catchUp(); // packets can overtake each other
+        boolean isOfInitialSync = store.dataOf(key).createdMillis() < startMillis; // this listener may lag behind it
         if (!isOfInitialSync) events.accept(new Event(key, key, null));
     }
 

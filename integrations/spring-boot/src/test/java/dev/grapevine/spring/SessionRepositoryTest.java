@@ -149,11 +149,16 @@ class SessionRepositoryTest {
     @GrapevineTest(nodes = 3, seeds = 1)
     void aNewInstanceAnswersOnlyOnceItHasTheSessionsAndAnnouncesNoneOfThem(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
-        String id = shop.apply(0).logIn("ann");
+        cluster.after(0, ZERO, () -> shop.apply(0).logIn("bob")); // in the millisecond of the start
         cluster.add();
-        assertThat(shop.apply(3).has(id)).isTrue();
         cluster.runFor(ofSeconds(1));
         assertThat(shop.apply(3).events).isEmpty();
+
+        String id = shop.apply(0).logIn("ann");
+        cluster.add();
+        assertThat(shop.apply(4).has(id)).isTrue();
+        cluster.runFor(ofSeconds(1));
+        assertThat(shop.apply(4).events).isEmpty();
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
