@@ -21,8 +21,13 @@ import org.springframework.session.SessionIdGenerator;
 final class GrapevineSession implements Session {
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineSession.class);
 
-    /** What all sessions of a repository share. {@code clock} is the node's wall clock, in milliseconds. */
-    record Settings(Codec<Object> codec, SessionIdGenerator ids, LongSupplier clock) {
+    /**
+     * What all sessions of a repository share.
+     *
+     * @param clock the node's wall clock, in milliseconds
+     * @param unsavedIds the key for each id that a running request has changed, since it may log out before it saves. Thread-safe and weak
+     */
+    record Settings(Codec<Object> codec, SessionIdGenerator ids, LongSupplier clock, Map<String, String> unsavedIds) {
         String newId() {
             String id = ids.generate();
             if (!SessionStore.isValidId(id))
@@ -118,6 +123,7 @@ final class GrapevineSession implements Session {
     @Override
     public synchronized String changeSessionId() {
         id = settings.newId();
+        settings.unsavedIds().put(id, stored.key());
         return id;
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,8 +60,11 @@ final class GrapevineSessionRepository
         this.events = events;
         store = new SessionStore(node, namespace);
         staleness = new BoundedStaleness(node);
-        settings =
-                new GrapevineSession.Settings(codec, ids, ExtensionHost.of(node).driver()::epochMillis);
+        settings = new GrapevineSession.Settings(
+                codec,
+                ids,
+                ExtensionHost.of(node).driver()::epochMillis,
+                Collections.synchronizedMap(new WeakHashMap<>()));
     }
 
     @Override
@@ -95,7 +99,8 @@ final class GrapevineSessionRepository
     @Override
     public void deleteById(String id) {
         staleness.awaitReadable();
-        String key = store.lastKeyOf(id);
+        String key = settings.unsavedIds().get(id);
+        if (key == null) key = store.lastKeyOf(id);
         if (key != null && store.hasRoot(key))
             staleness.awaitVisible(BoundedStaleness.join(store.end(key, SessionStore.End.DELETED)));
     }

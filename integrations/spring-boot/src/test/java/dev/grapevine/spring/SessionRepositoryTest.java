@@ -26,6 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.springframework.session.Session;
 import org.springframework.session.events.AbstractSessionEvent;
+import org.springframework.session.security.SpringSessionBackedSessionRegistry;
 
 /** The promises of docs/how-to/sessions.md, on repositories in a simulated cluster. */
 class SessionRepositoryTest {
@@ -235,6 +236,42 @@ class SessionRepositoryTest {
                     .noneMatch(shop.apply(i)::has);
             assertThat(shop.apply(i).open(ofMinority).getAttributeNames()).containsExactly(PRINCIPAL_NAME_INDEX_NAME);
         }
+        assertNothingIsLeft(cluster);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aRequestThatChangesTheIdAndThenLogsOutEndsTheSession(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        GrapevineSession request = shop.apply(0).open(id);
+        request.changeSessionId();
+        shop.apply(0).sessions.deleteById(request.getId());
+        assertThat(shop.apply(1).has(id)).isFalse();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void withDataDirectoriesSessionsOutlastAStopOfAllMembers(SimulatedCluster cluster) {
+        cluster.simulateDisks();
+        cluster.settings(i -> Grapevine.builder("shop-" + i).dataDirectory(Path.of("shop-" + i)));
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        for (int i = 0; i < 3; i++) cluster.crash(i);
+        for (int i = 0; i < 3; i++) cluster.start(i);
+        assertThat(shop.apply(1).has(id)).isTrue();
+        assertThat(new SpringSessionBackedSessionRegistry<>(shop.apply(2).sessions).getAllSessions("ann", false))
+                .hasSize(1);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void theLastOfTwoKeepsExpiredSessionsUntilTheOtherIsReplaced(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        cluster.crash(1);
+        cluster.runFor(ofMinutes(10));
+        assertThat(shop.apply(0).has(id)).isFalse();
+        assertThat(shop.apply(0).events).hasSize(1);
+        assertThat(cluster.node(0).health().has(NodeHealth.Kind.ISOLATED)).isTrue();
+        cluster.add();
         assertNothingIsLeft(cluster);
     }
 
