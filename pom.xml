@@ -105,6 +105,7 @@
     <uplot.version>1.6.30</uplot.version>
     <xchart.version>4.0.3</xchart.version>
     <preact.version>10.28.0</preact.version>
+    <cytoscape.version>3.33.1</cytoscape.version>
     <progressbar.version>0.10.2</progressbar.version>
     <archunit.version>1.5.1</archunit.version>
     <dnsjava.version>3.7.1</dnsjava.version>
@@ -183,6 +184,7 @@
       <dependency><groupId>org.knowm.xchart</groupId><artifactId>xchart</artifactId><version>${xchart.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version></dependency>
+      <dependency><groupId>org.webjars.npm</groupId><artifactId>cytoscape</artifactId><version>${cytoscape.version}</version></dependency>
       <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>

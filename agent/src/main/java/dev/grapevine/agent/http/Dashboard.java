@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 public final class Dashboard {
     private static final String DIRECTORY = "/dev/grapevine/agent/http/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
+    private static final String CYTOSCAPE = "/META-INF/resources/webjars/cytoscape/3.33.1/dist/";
     private static final String PAGE = DIRECTORY + "index.html";
     private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
 
@@ -26,6 +27,7 @@ public final class Dashboard {
             "api",
             "router",
             "widgets",
+            "graph",
             "reports",
             "health",
             "rings",
@@ -56,6 +58,7 @@ public final class Dashboard {
                 "/ui/page.css", DIRECTORY + "page.css",
                 "/ui/preact.js", PREACT + "dist/preact.umd.js",
                 "/ui/preact-hooks.js", PREACT + "hooks/dist/hooks.umd.js",
+                "/ui/cytoscape.js", CYTOSCAPE + "cytoscape.min.js",
                 "/ui/uplot.css", UPLOT + "uPlot.min.css",
                 "/ui/uplot.js", UPLOT + "uPlot.iife.min.js"));
         for (String module : MODULES) resources.put("/ui/" + module + ".js", DIRECTORY + module + ".js");
