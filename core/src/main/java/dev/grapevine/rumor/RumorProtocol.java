@@ -423,7 +423,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     private void exchange(List<Address> peers, List<SourceRanges> ranges, boolean complete) {
         boolean pull = complete || settings.mode() != GossipMode.PUSH;
-        boolean push = complete || settings.mode() != GossipMode.PULL;
+        boolean push = complete ? !settings.continuous() : settings.mode() != GossipMode.PULL;
         for (Digest digest : digests(pull, push, complete, ranges)) for (Address peer : peers) send(peer, digest);
     }
 
@@ -472,6 +472,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             if (!missing.isEmpty()) offered.put(id, new SourceRanges(id, missing));
         });
         offered.keySet().removeIf(source -> source < digest.low() || source > digest.high());
+        if (digest.complete() && settings.continuous())
+            for (SourceRanges hot : recentRanges(hotNanos())) offered.remove(hot.source());
         if (offered.isEmpty()) return;
         for (Digest offer : digests(false, true, false, List.copyOf(offered.values()))) send(to, offer);
     }

@@ -75,6 +75,24 @@ class RumorProtocolTest {
         assertThat(threeNodes.net.node(0).metrics()).isEqualTo(new RumorProtocol.Metrics(2, 1));
     }
 
+    /** Otherwise every probe would be a pull, and push would seem as fast as push-pull. */
+    @Test
+    void withContinuousGossipAntiEntropyCarriesOnlyRumorsThatHaveGoneCold() {
+        RumorNet pushing = new RumorNet(2, RumorNet.settings(GossipMode.PUSH, 1, true), 7);
+        pushing.publish(0, 3);
+        pushing.net.inject(1, new Input.DigestMismatch<>(pushing.net.address(0)));
+        pushing.net.inject(0, new Input.DigestMismatch<>(pushing.net.address(1)));
+        pushing.net.run(RumorNet.INTERVAL / 20);
+        assertThat(pushing.deliveries).isZero();
+
+        pushing.net.partition(0, 1);
+        pushing.runRounds(100);
+        pushing.net.heal();
+        pushing.net.inject(1, new Input.DigestMismatch<>(pushing.net.address(0)));
+        pushing.net.run(RumorNet.INTERVAL / 20);
+        assertThat(pushing.deliveries).isOne();
+    }
+
     @Test
     void anOfferedRumorIsRequestedOnceAndAgainIfItDoesNotArrive() {
         receive(peerB, new Payloads(List.of(payload(3, 0, 3))));

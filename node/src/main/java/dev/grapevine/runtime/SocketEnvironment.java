@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.core.Machine;
 import dev.grapevine.core.Address;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.transport.TransportMode;
@@ -14,36 +15,43 @@ import org.jspecify.annotations.Nullable;
  * @param filter drops UDP packets
  * @param randomSeed for the nodes' random generators; null for a secure random seed
  * @param settings overrides a node's settings before it is created
+ * @param machine wraps a node's machine before it runs
  */
 public record SocketEnvironment(
         @Nullable EventLoop loop,
         DatagramFilter filter,
         @Nullable Long randomSeed,
-        UnaryOperator<NodeSettings> settings)
+        UnaryOperator<NodeSettings> settings,
+ UnaryOperator<Machine> machine)
         implements Environment {
-    static final Environment DEFAULT = new SocketEnvironment(null, DatagramFilter.NONE, null, UnaryOperator.identity());
+    static final Environment DEFAULT = new SocketEnvironment(null, DatagramFilter.NONE, null, UnaryOperator.identity(), UnaryOperator.identity());
 
     // Without an initial value, which would tie this class loader to a container's thread.
     static final ThreadLocal<@Nullable Environment> CURRENT = new ThreadLocal<>();
 
     /** Returns an environment whose nodes all run on this event loop. */
     public static SocketEnvironment on(EventLoop loop) {
-        return new SocketEnvironment(loop, DatagramFilter.NONE, null, UnaryOperator.identity());
+        return new SocketEnvironment(loop, DatagramFilter.NONE, null, UnaryOperator.identity(), UnaryOperator.identity());
     }
 
     /** Returns a copy with a packet filter. */
     public SocketEnvironment withFilter(DatagramFilter filter) {
-        return new SocketEnvironment(loop, filter, randomSeed, settings);
+        return new SocketEnvironment(loop, filter, randomSeed, settings, machine);
     }
 
     /** Returns a copy with a fixed random seed. */
     public SocketEnvironment withRandomSeed(long seed) {
-        return new SocketEnvironment(loop, filter, seed, settings);
+        return new SocketEnvironment(loop, filter, seed, settings, machine);
     }
 
     /** Returns a copy that overrides settings which the builder does not expose. */
     public SocketEnvironment withSettings(UnaryOperator<NodeSettings> settings) {
-        return new SocketEnvironment(loop, filter, randomSeed, settings);
+        return new SocketEnvironment(loop, filter, randomSeed, settings, machine);
+    }
+
+    /** Returns a copy that wraps each machine, to watch or change its inputs and effects. */
+    public SocketEnvironment withMachine(UnaryOperator<Machine> machine) {
+        return new SocketEnvironment(loop, filter, randomSeed, settings, machine);
     }
 
     @Override

@@ -72,7 +72,8 @@ public final class Dashboard {
                 .toList();
     }
 
-    private static Response serve(String name) {
+    /** Returns a class path resource, with the content type that its extension implies. */
+    public static Response serve(String name) {
         String type = switch (name.substring(name.lastIndexOf('.') + 1)) {
             case "html" -> "text/html; charset=utf-8";
             case "css" -> "text/css";

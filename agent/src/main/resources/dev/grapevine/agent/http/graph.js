@@ -7,10 +7,11 @@ const { div, p } = elements;
 const SPACING = 30; // between neighbors, in the drawing's own units
 const MAX_LABELED = 24; // more nodes fill a disc instead of a circle, where labels would overlap
 const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
+const NO_EDGES = [];
 
 /** A status has a shape as well as a color. The others are discs. */
 const SHAPES = { suspect: 'triangle', failed: 'diamond' };
-const HOLLOW = ['unknown', 'left', 'replaced'];
+const HOLLOW = ['unknown', 'uninformed', 'left', 'replaced'];
 
 /** Returns where the nodes of one group lie around the origin: on a circle, or like the seeds of a sunflower. */
 function arrange(size, isLabeled) {
@@ -80,7 +81,7 @@ function reconcile(cy, wanted) {
  * onSelect: gets the id of a node that was clicked, or chosen with the arrow keys and Enter.
  * handle: a ref that is set to { position(id), zoom() } in pixels, to draw on top of the graph; `children` lie on top.
  */
-export function Graph({ id, label, nodes, edges = [], selected, onSelect, onMove, handle, children }) {
+export function Graph({ id, label, nodes, edges = NO_EDGES, selected, onSelect, onMove, handle, children }) {
   const [cursor, setCursor] = preactHooks.useState();
   const current = nodes.find(node => node.id === (onMove ? selected : cursor ?? selected));
   const box = useRef();

@@ -1,5 +1,14 @@
 package dev.grapevine.cli.demo;
 
+import dev.grapevine.runtime.DatagramFilter;
+import dev.grapevine.sim.epidemic.Summary;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.Model.CommandSpec;
+import java.net.InetSocketAddress;
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.inspect.dashboard.DashboardServer;
+import dev.grapevine.cli.output.Page;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.output.Numbers;
@@ -56,6 +65,7 @@ import picocli.CommandLine.TypeConversionException;
             "2:usage error"
         },
         footer = {
+            "  grapevine demo --ui",
             "  grapevine demo",
             "  grapevine demo --nodes 100 --exchange pull --loss 20%",
             "  grapevine demo --nodes 20 --kill 2",
@@ -64,7 +74,13 @@ import picocli.CommandLine.TypeConversionException;
 public final class DemoCommand implements Callable<Integer> {
     private static final int MAX_NODES = 5_000; // two sockets each, within the usual limit on file descriptors
 
-    @Option(names = "--nodes", paramLabel = "N", description = "Number of nodes, 1 to 5000 (default: 10).")
+    @Option(names = "--ui", description = "Open a live view in the browser, where you start rumors, kill nodes and cut the network.")
+    private boolean hasUi;
+
+    @Option(names = "--http", paramLabel = "ADDRESS:PORT", description = "Serve the live view there, and open no browser (default: a free port on loopback).")
+    private String httpAddress = "127.0.0.1:0";
+
+    @Option(names = "--nodes", paramLabel = "N", description = "Number of nodes, 1 to 5000 (default: 10); with --ui, 2 to 500 (default: 100).")
     private int nodeCount = 10;
 
     @Option(names = "--fanout", paramLabel = "K", description = "Peers that a node contacts per interval (default: 1).")
@@ -76,7 +92,7 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--interval",
             paramLabel = "TIME",
-            description = "Gossip interval, such as 50ms or 1s (default: 100ms).")
+            description = "Gossip interval, such as 50ms or 1s (default: 100ms; with --ui, 1s).")
     private Duration interval = Duration.ofMillis(100);
 
     @Option(names = "--message", paramLabel = "TEXT", description = "The rumor (default: ${DEFAULT-VALUE}).")
@@ -93,6 +109,9 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Option(names = "--record", paramLabel = "DIR", description = "Record every node there, for 'grapevine replay'.")
     private @Nullable Path directory;
+
+    @Spec
+    private CommandSpec spec;
 
     @Mixin
     private Output.Seeded output = new Output.Seeded();
@@ -121,15 +140,18 @@ public final class DemoCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         output.checkRange("--nodes", nodeCount, 1, MAX_NODES);
         output.checkRange("--fanout", fanout, 1, 32);
-        output.checkRange("--loss", loss, 0, 0.9);
+        output.checkRange("--loss", loss, 0, LiveDemo.MAX_LOSS);
         output.checkRange("--kill", killCount, 0, nodeCount - 1);
         if (interval.isZero() || interval.compareTo(Duration.ofMinutes(1)) > 0)
             throw output.usageError("--interval must be within 1ms to 1m, not " + interval.toMillis() + "ms");
         if (message.isEmpty()) throw output.usageError("--message must not be empty");
         output.checkDirectory("--record", directory);
+        ParseResult given = spec.commandLine().getParseResult();
+        if (hasUi) return serve(given);
+        if (given.hasMatchedOption("--http")) throw output.usageError("--http needs --ui");
         long seed = output.seed();
         DemoResult result;
-        try (LoopbackCluster cluster = new LoopbackCluster(nodeCount, seed)) {
+        try (LoopbackCluster cluster = new LoopbackCluster(options(), seed)) {
             result = run(cluster);
             // A recording is complete only after its node has stopped.
             if (directory != null) for (Grapevine node : nodes) node.kill();
@@ -137,8 +159,30 @@ public final class DemoCommand implements Callable<Integer> {
         return output.show(result, result.page(seed), result.succeeded());
     }
 
-    private String modeName() {
-        return exchange.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    private GossipOptions options() {
+        return new GossipOptions(nodeCount, fanout, exchange, interval);
+    }
+
+    /** The {@code --json} document of {@code --ui}. */
+    record Address(String url) {}
+
+    /** Serves the live view until the process is stopped. */
+    private int serve(ParseResult given) throws IOException, InterruptedException {
+        for (String option : List.of("--kill", "--message", "--record", "--report"))
+            if (given.hasMatchedOption(option)) throw output.usageError(option + " does not work with --ui: leave one of them out");
+        if (!given.hasMatchedOption("--nodes")) nodeCount = 100;
+        if (!given.hasMatchedOption("--interval")) interval = Duration.ofSeconds(1); // slow enough to watch
+        output.checkRange("--nodes", nodeCount, LiveDemo.MIN_NODES, LiveDemo.MAX_NODES);
+        InetSocketAddress address = output.address(httpAddress, 0);
+        try (LiveDemo demo = new LiveDemo(options(), loss, output.seed());
+                ApiServer server = output.validated(() -> new DashboardServer(System.getenv()).listen(address, demo.routes()))) {
+            String url = server.address();
+            output.print(new Address(url), new Page("Starting " + nodeCount + " nodes").text("Open " + url + " in a browser. Stop with Ctrl-C."));
+            // Whoever chooses the address has a way to open it.
+            if (!output.isJson() && !given.hasMatchedOption("--http")) Browser.open(url);
+            demo.join();
+            while (true) Thread.sleep(Duration.ofDays(1));
+        }
     }
 
     /**
@@ -204,25 +248,12 @@ public final class DemoCommand implements Callable<Integer> {
         }
     }
 
-    private void start(int index, LoopbackCluster cluster) throws IOException {
-        Grapevine.Builder builder = cluster.nextBuilder()
-                .profile(nodeCount <= 200 ? Profile.LOCAL : Profile.LAN)
-                .gossipMode(exchange)
-                .fanout(fanout)
-                .gossipInterval(interval);
+    private void start(int index, LoopbackCluster cluster) {
+        Grapevine.Builder builder = cluster.nextBuilder();
         if (directory != null) builder.record(directory);
-        Grapevine node = cluster.environment(loss)
-                .withSettings(DemoCommand::gossipWhenIdle)
-                .start(builder::start);
-        cluster.started(node.address());
+        Grapevine node = cluster.start(builder, network -> network.withFilter(DatagramFilter.loss(loss, cluster.random.split())));
         nodes.add(node);
         byName.put(node.name(), index);
-    }
-
-    /** Gossips in every period, even without updates, as the textbook algorithm does. */
-    private static NodeSettings gossipWhenIdle(NodeSettings settings) {
-        RumorSettings rumors = settings.rumors();
-        return settings.withRumors(new RumorSettings(rumors.intervalNanos(), rumors.fanout(), rumors.mode(), true));
     }
 
     private synchronized void onEvent(int node, Event event, LoopbackCluster cluster) {
@@ -315,7 +346,7 @@ public final class DemoCommand implements Callable<Integer> {
         return new DemoResult(
                 nodes.size(),
                 informed(),
-                modeName(),
+                options().exchangeName(),
                 fanout,
                 interval.toNanos() / 1e6,
                 loss,
@@ -334,16 +365,8 @@ public final class DemoCommand implements Callable<Integer> {
 
     /** Returns the number of periods that the epidemic model predicts, or null if loss is too high to estimate it. */
     private @Nullable Double expectedPeriods() {
-        if (nodeCount == 1) return 0.0;
-        double push = Math.pow(1 - loss, 3); // three packets: offer, request and payload
-        double pull = Math.pow(1 - loss, 4); // plus the digest before them
-        if (Math.min(push, pull) < 0.01) return null;
-        int runs = Math.max(20, Math.min(1_000, 200_000 / nodeCount));
-        var mode = dev.grapevine.sim.epidemic.Exchange.of(modeName());
-        int peers = Math.min(fanout, nodeCount - 1);
-        // A fixed seed keeps the estimate reproducible.
-        return ConvergenceEstimate.estimate(nodeCount, mode, peers, ContactOrder.CONCURRENT, push, pull, runs, 1)
-                .mean();
+        Summary theory = options().theory(nodeCount, nodeCount, loss);
+        return theory == null ? null : (Double) theory.rounds().mean();
     }
 
     /** Sums the metrics of all nodes. They are read concurrently, because each read waits for a busy event loop. */

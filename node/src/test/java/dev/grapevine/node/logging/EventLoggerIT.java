@@ -69,7 +69,7 @@ class EventLoggerIT {
             logger.started(settings.address(), settings);
             return settings;
         };
-        new SocketEnvironment(null, DatagramFilter.NONE, null, logged)
+        new SocketEnvironment(null, DatagramFilter.NONE, null, logged, UnaryOperator.identity())
                 .start(Grapevine.builder("a").encryptionKey(new byte[32]).encryptionMode(EncryptionMode.PREFER)::start)
                 .kill();
         assertThat(next()).startsWith("INFO listening on").endsWith("encrypted");

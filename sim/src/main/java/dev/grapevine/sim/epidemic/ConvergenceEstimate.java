@@ -1,5 +1,8 @@
 package dev.grapevine.sim.epidemic;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * A Monte Carlo estimate of the gossip periods a cluster needs to converge, as a reference for measurements. It models
  * real timers: each node calls once per period at its own random phase, and contacts take no time. Takes about 0.1 s
@@ -35,15 +38,14 @@ public record ConvergenceEstimate(double mean, double sd, int runs) {
         if (runs < 2) throw new IllegalArgumentException("runs must be at least 2: " + runs);
         LinkReliability link = new LinkReliability(pushSuccess, pullSuccess, 1);
         Epidemic epidemic = new Epidemic(nodes, nodes, exchange, fanout, Clock.PERIODIC, link);
-        double sum = 0;
-        double squares = 0;
-        for (int run = 0; run < runs; run++) {
-            double periods =
-                    PeriodicRun.run(epidemic, contacts, seed, run, null).rounds();
-            sum += periods;
-            squares += periods * periods;
-        }
-        double mean = sum / runs;
-        return new ConvergenceEstimate(mean, Math.sqrt(Math.max(0, (squares - sum * mean) / (runs - 1))), runs);
+        Summary.Statistic periods = summarize(epidemic, contacts, runs, seed).rounds();
+        return new ConvergenceEstimate(periods.mean(), periods.sd(), runs);
+    }
+
+    /** Like {@link #estimate}, with all results, such as the informed nodes after each period. */
+    public static Summary summarize(Epidemic epidemic, ContactOrder contacts, int runs, long seed) {
+        List<RunResult> results = new ArrayList<>();
+        for (int run = 0; run < runs; run++) results.add(PeriodicRun.run(epidemic, contacts, seed, run, null));
+        return Summary.of(results, epidemic.live(), 0);
     }
 }

@@ -1,0 +1,149 @@
+package dev.grapevine.cli.demo;
+
+import dev.grapevine.rumor.RumorMessage;
+import dev.grapevine.sim.epidemic.Summary;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Follows one rumor until every running node has it. Times are in rounds since it started. Not thread-safe. */
+final class RumorTrace {
+    /** A browser that is further behind has no use for the packets. */
+    private static final long KEPT_NANOS = 3_000_000_000L;
+
+    /**
+     * A packet to draw.
+     *
+     * @param id counts from 1
+     * @param hasRumor true if it carries the rumor itself; false if it is a call between two nodes that both know it
+     */
+    record Packet(int id, double round, int from, int to, boolean hasRumor, boolean isLost) {}
+
+    /**
+     * The trace so far.
+     *
+     * @param id tells this rumor from the others
+     * @param round the time now
+     * @param lastRound when the last node got it; null until then
+     * @param informedAt for each node; null if it lacks the rumor
+     * @param redundant for each round, the calls between two nodes that both knew the rumor
+     * @param payloads the packets that were sent with the rumor itself
+     * @param theory the nodes that the model expects to know it, at the start and after each round
+     * @param theoryRounds the mean of {@code lastRound} in the model
+     */
+    record View(
+            String id,
+            String exchange,
+            int fanout,
+            double loss,
+            int origin,
+            double round,
+            @Nullable Double lastRound,
+            List<@Nullable Double> informedAt,
+            List<Integer> redundant,
+            int payloads,
+            List<Double> theory,
+            @Nullable Double theoryRounds,
+            List<Packet> packets) {}
+
+    /** The text of the rumor. */
+    final String id = UUID.randomUUID().toString();
+
+    private final byte[] payload = id.getBytes(StandardCharsets.UTF_8);
+    private final GossipOptions options;
+    private final double loss;
+    private final int origin;
+    private final @Nullable Summary theory;
+    private final int reachable;
+    private final long startNanos = System.nanoTime();
+    private final @Nullable Double[] informedAt;
+    private final BitSet awaited;
+    private final BitSet isUnderway = new BitSet();
+    private final List<Integer> redundant = new ArrayList<>();
+    private final Deque<Packet> packets = new ArrayDeque<>();
+    private int packetCount;
+    private int payloads;
+
+    /**
+     * Starts the clock.
+     *
+     * @param running the nodes to wait for
+     * @param reachable the number of nodes that the theory is for
+     */
+    RumorTrace(GossipOptions options, double loss, int origin, BitSet running, int reachable, @Nullable Summary theory) {
+        this.options = options;
+        this.loss = loss;
+        this.origin = origin;
+        this.reachable = reachable;
+        this.theory = theory;
+        informedAt = new Double[options.nodes()];
+        awaited = (BitSet) running.clone();
+    }
+
+    private double round() {
+        return (System.nanoTime() - startNanos) / (double) options.interval().toNanos();
+    }
+
+    void onSent(int from, int to, RumorMessage message, boolean isRound, boolean isLost) {
+        if (awaited.isEmpty()) return;
+        if (message instanceof RumorMessage.Payloads(var batch)
+                && batch.stream().anyMatch(copy -> Arrays.equals(copy.payload(), payload))) {
+            add(from, to, true, isLost);
+            if (!isLost) isUnderway.set(to);
+        } else if (isRound
+                && message instanceof RumorMessage.Digest digest
+                && !digest.complete()
+                && informedAt[from] != null
+                && informedAt[to] != null) add(from, to, false, isLost);
+    }
+
+    void onDelivered(int node, int from, byte[] delivered) {
+        if (!Arrays.equals(delivered, payload)) return;
+        // A packet that takes a detour through a third node is opaque on its way.
+        if (node != origin && !isUnderway.get(node)) add(from, node, true, false);
+        informedAt[node] = node == origin ? 0 : round();
+        awaited.clear(node);
+    }
+
+    void onKilled(int node) {
+        awaited.clear(node);
+    }
+
+    private void add(int from, int to, boolean hasRumor, boolean isLost) {
+        double now = round();
+        while (redundant.size() <= now) redundant.add(0);
+        if (hasRumor) payloads++;
+        else redundant.set((int) now, redundant.getLast() + 1);
+        packets.add(new Packet(++packetCount, now, from, to, hasRumor, isLost));
+        while ((now - packets.getFirst().round()) * options.interval().toNanos() > KEPT_NANOS) packets.removeFirst();
+    }
+
+    /** Returns the trace, with the packets after the one with this id. */
+    View view(int afterPacket) {
+        List<@Nullable Double> times = Arrays.asList(informedAt.clone());
+        double last = 0;
+        for (Double time : times) if (time != null) last = Math.max(last, time);
+        return new View(
+                id,
+                options.exchangeName(),
+                options.fanout(),
+                loss,
+                origin,
+                round(),
+                awaited.isEmpty() ? (Double) last : null,
+                times,
+                List.copyOf(redundant),
+                payloads,
+                theory == null
+                        ? List.of()
+                        : Arrays.stream(theory.curve()).mapToObj(share -> share * reachable).toList(),
+                theory == null ? null : (Double) theory.rounds().mean(),
+                packets.stream().filter(packet -> packet.id() > afterPacket).toList());
+    }
+}

@@ -1,0 +1,122 @@
+// The live view of `grapevine demo --ui`.
+import { Graph } from '../ui/graph.js';
+import { count, duration, elements, h, hint } from '../ui/widgets.js';
+import { Cart, SIDES } from './cart.js';
+import { Informed, Load, Redundant, Runs } from './charts.js';
+import { change, useLiveState } from './live.js';
+import { Packets } from './packets.js';
+
+const { useMemo, useRef, useState } = preactHooks;
+const { b, button, div, fieldset, form, h1, input, label, legend, main, p, span } = elements;
+
+const EXCHANGES = {
+  'push': 'With push, the caller tells the rumor if it knows it.',
+  'pull': 'With pull, the caller asks for the rumor.',
+  'push-pull': 'With push-pull, the caller tells the rumor if it knows it, and asks for it if it does not.',
+};
+
+const name = node => 'node-' + node;
+
+/** Shows what the visitor has chosen until the cluster has it. */
+function Settings({ state, send }) {
+  const [chosen, setChosen] = useState({});
+  const values = { nodes: state.nodes.length, fanout: state.fanout, exchange: state.exchange, loss: Math.round(100 * state.loss) };
+  for (const key in chosen) if (chosen[key] === values[key]) delete chosen[key];
+  Object.assign(values, chosen);
+  const timers = useRef({}).current;
+  const choose = (key, value) => setChosen({ ...chosen, [key]: value });
+  function apply(key, value) {
+    const { loss, ...options } = { ...values, [key]: value };
+    const request = key === 'loss' ? ['loss', { percent: loss }] : ['start', options];
+    choose(key, value);
+    clearTimeout(timers[request[0]]);
+    timers[request[0]] = setTimeout(() => send(...request), 300); // an arrow key is often pressed several times
+  }
+  const slider = (key, title, min, max, unit = '') => label(span(title + ': ', b(values[key] + unit)),
+    input({ type: 'range', id: key, min, max: Math.max(max, values[key]), value: values[key],
+      onInput: event => choose(key, +event.target.value), onChange: event => apply(key, +event.target.value) }));
+  return form({ id: 'settings' },
+    fieldset(legend('Exchange'), Object.keys(EXCHANGES).map(exchange => label({ class: exchange },
+      input({ type: 'radio', name: 'exchange', value: exchange, checked: values.exchange === exchange, onChange: () => apply('exchange', exchange) }), ' ' + exchange))),
+    slider('nodes', 'Nodes', 2, 300), slider('fanout', 'Fanout', 1, 5), slider('loss', 'Packet loss', 0, 50, ' %'),
+    hint('In each round of ' + duration(state.intervalMillis) + ', every node calls ' + count(values.fanout, 'random peer') + ', which is the fanout. ' + EXCHANGES[values.exchange]));
+}
+
+/** Returns the part of a rumor's trace that the drawing has reached. */
+function asShown(state) {
+  const { rumor, nodes } = state;
+  if (!rumor) return null;
+  const now = Math.max(0, rumor.roundAt(performance.now()) - rumor.flight);
+  const knows = rumor.informedAt.map(round => round !== null && round <= now);
+  const isDone = rumor.lastRound !== null && now >= rumor.lastRound;
+  return { ...rumor, knows, isDone, round: isDone ? rumor.lastRound : now,
+    nodes: nodes.filter((node, i) => !node.isKilled || knows[i]).length,
+    arrivals: rumor.informedAt.filter((_, i) => knows[i]).sort((x, y) => x - y),
+    redundant: isDone ? rumor.redundant : rumor.redundant.slice(0, Math.ceil(now)) };
+}
+
+function outcome(state, run) {
+  if (state.joined < state.nodes.length) return 'Starting ' + state.nodes.length + ' nodes: ' + state.joined + ' know all others.';
+  if (!run) return state.nodes.length + ' nodes know each other. Click one, and start a rumor.';
+  if (run.isDone) return 'All ' + run.nodes + ' nodes know the rumor after ' + run.round.toFixed(1) + ' rounds.';
+  return 'Round ' + Math.floor(run.round + 1) + ': ' + run.arrivals.length + ' of ' + run.nodes + ' nodes know the rumor.';
+}
+
+/** Says how the others see a node. No node knows of a kill or a cut: they find out by probing. */
+function describe(state, index) {
+  const { isKilled, suspectedBy, failedAt, evidence } = state.nodes[index];
+  const views = [suspectedBy && 'suspected by ' + count(suspectedBy, 'node'), failedAt && 'declared failed by ' + count(failedAt, 'node')].filter(Boolean);
+  return name(index) + (isKilled ? ' was killed' : ' is running')
+    + (views.length ? ', and is ' + views.join(' and ') + '.' : isKilled ? ', and no node has noticed yet.' : '.') + (evidence ? ' Evidence from ' + evidence : '');
+}
+
+function Demo({ state, error }) {
+  const [chosen, setChosen] = useState(0);
+  const [refusal, setRefusal] = useState('');
+  const graph = useRef();
+  const history = useRef(new Map()).current;
+  const selected = chosen < state.nodes.length ? chosen : 0;
+  const run = asShown(state);
+  if (run && !history.get(run.id)?.isDone) history.set(run.id, run);
+  const runs = [...history.values()];
+
+  const send = (...request) => change(...request).then(() => setRefusal(''), failure => setRefusal(failure.message));
+  const isReady = !error && state.joined === state.nodes.length;
+  const isRunning = !state.nodes[selected].isKilled;
+  // A disabled button would lose the keyboard's focus.
+  const Action = (id, text, isPossible, act, style) => button({ id, type: 'button', class: style, 'aria-disabled': String(!isReady || !isPossible), onClick: () => isReady && isPossible && act() }, text);
+  const looks = state.nodes.map((node, i) => ({ id: String(i), label: name(i), group: state.isCut ? SIDES[node.side] : undefined,
+    status: node.isKilled ? 'failed' : run?.knows[i] ? 'informed' : 'uninformed' }));
+  const nodes = useMemo(() => looks, [JSON.stringify(looks)]);
+  const select = id => setChosen(+id);
+  const key = (symbol, style, text) => span(b({ class: style, 'aria-hidden': true }, symbol), text);
+
+  return main(
+    div(h1('Watch gossip spread'), hint('Each dot is a real Grapevine node with a UDP socket of its own on this machine. There is no master.')),
+    h(Settings, { state, send }),
+    p({ id: 'problem', class: 'problem', role: 'alert' }, error ?? refusal),
+    div({ class: 'stage' },
+      div(
+        div({ class: 'actions' },
+          Action('rumor', 'Start a rumor at ' + name(selected), isRunning, () => send('rumor', { node: selected }), 'primary'),
+          Action('kill', 'Kill ' + name(selected), isRunning, () => send('kill', { node: selected })),
+          Action('cut', state.isCut ? 'Heal the cut' : 'Cut the cluster in two', true, () => send(state.isCut ? 'heal' : 'cut')),
+          Action('restart', 'Start over', true, () => send('start', { nodes: state.nodes.length, fanout: state.fanout, exchange: state.exchange }))),
+        p({ id: 'outcome', role: 'status' }, outcome(state, run && history.get(run.id))),
+        h(Graph, { id: 'graph', label: 'The nodes of the cluster', nodes, selected: String(selected), onSelect: select, onMove: select, handle: graph },
+          h(Packets, { rumor: state.rumor, graph })),
+        div({ class: 'legend' }, key('○', 'uninformed', 'does not know'), key('●', 'informed', 'knows'), key('◆', 'failed', 'killed'),
+          key('—•', 'informed', 'packet with the rumor'), key('-·', 'uninformed', 'redundant call'), key('✕', 'failed', 'lost packet')),
+        p({ id: 'selected', class: 'hint' }, describe(state, selected))),
+      div(h(Informed, { runs }), h(Redundant, { runs }), h(Load, { state }))),
+    div({ class: 'stage' },
+      h(Runs, { runs }),
+      h(Cart, { state, Action, write: (node, items) => send('write', [['node', node], ...items.map(item => ['item', item])]) })));
+}
+
+function App() {
+  const { state, error } = useLiveState();
+  return state ? h(Demo, { state, error }) : p({ class: error ? 'problem' : 'hint' }, error ?? 'Loading ...');
+}
+
+preact.render(h(App), document.getElementById('app'));
