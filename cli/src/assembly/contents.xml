@@ -6,7 +6,7 @@
     <fileSet><directory>src/dist</directory><outputDirectory>.</outputDirectory><excludes><exclude>bin/**</exclude></excludes><fileMode>0644</fileMode></fileSet>
     <fileSet>
       <directory>${project.basedir}/..</directory><outputDirectory>.</outputDirectory><fileMode>0644</fileMode>
-      <includes><include>LICENSE</include><include>README.md</include><include>CHANGELOG.md</include><include>SECURITY.md</include><include>CONTRIBUTING.md</include><include>examples/*/README.md</include><include>deploy/**</include><include>docs/**/*.md</include><include>docs/**/*.png</include><include>docs/**/*.txt</include></includes>
+      <includes><include>LICENSE</include><include>README.md</include><include>CHANGELOG.md</include><include>SECURITY.md</include><include>CONTRIBUTING.md</include><include>examples/*/README.md</include><include>deploy/**</include><include>docs/**/*.md</include><include>docs/**/*.png</include><include>results/**</include></includes>
     </fileSet>
   </fileSets>
   <files>

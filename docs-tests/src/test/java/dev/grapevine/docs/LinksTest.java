@@ -55,6 +55,14 @@ class LinksTest {
                 .isEmpty();
     }
 
+    @Test
+    void theDocsHoldNoLogsOrRawResults() {
+        assertThat(Repository.FILES.stream()
+                        .filter(file -> file.startsWith("docs"))
+                        .map(Path::toString))
+                .noneMatch(file -> file.matches(".*\\.(txt|log|json|csv|tsv)"));
+    }
+
     private static void visit(Path page, Set<Path> reached) {
         if (!PAGES.containsKey(page) || !reached.add(page)) return;
         PAGES.get(page).links().filter(link -> !link.isExternal()).forEach(link -> {

@@ -60,7 +60,7 @@ final class Report {
 
     private void writeHead(List<String> tests) {
         line(
-                "# Mutation scores\n\nGenerated; [test quality](../test-quality.md#mutation-testing) explains the method.\n");
+                "# Mutation scores\n\nGenerated; [test quality](../../docs/reference/test-quality.md#mutation-testing) explains the method.\n");
         page.addAll(runs);
         long done = tests.stream().filter(ran::contains).count();
         long failing = tests.stream()

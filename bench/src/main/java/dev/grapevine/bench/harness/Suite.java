@@ -23,7 +23,7 @@ public abstract class Suite implements Callable<Integer> {
     @Option(
             names = "--publish",
             description =
-                    "Record the results in docs/reference/performance, and update the pages that show them. Otherwise they go to bench/target/results, where the logs are.")
+                    "Record the results in results/performance, and update the pages that show them. Otherwise they go to bench/target/results, where the logs are.")
     private boolean publishes;
 
     @Option(names = "--json", description = "Print the results as JSON.")
@@ -106,9 +106,14 @@ public abstract class Suite implements Callable<Integer> {
         sharedJvm = null;
     }
 
-    /** Returns the file for the results. Charts go into the same directory. */
+    /** Returns the file for the results. */
     protected final ResultFile file() throws IOException {
         return new ResultFile(publishes ? ResultFile.PUBLISHED : scratch(), spec().name());
+    }
+
+    /** Returns the directory for the charts. Published ones are beside the page that shows them. */
+    protected final Path charts() throws IOException {
+        return publishes ? Path.of("docs/reference/performance") : scratch();
     }
 
     /** Prints this text, or with {@code --json} the file of the results. */

@@ -10,7 +10,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** The JSON file with the results of a suite. */
 public record ResultFile(Path directory, String suite) {
     /** Where the results are that the docs show, relative to the root of the repository. */
-    public static final Path PUBLISHED = Path.of("docs/reference/performance");
+    public static final Path PUBLISHED = Path.of("results/performance");
 
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();

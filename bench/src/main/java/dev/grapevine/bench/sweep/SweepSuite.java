@@ -81,7 +81,7 @@ public final class SweepSuite extends Suite {
                 curves.stream().flatMap(curve -> curve.problems().stream()).toList();
         SweepResults results = new SweepResults(setup(), Curve.MAX_DROP, problems, curves);
         file().write(results);
-        results.writeCharts(file().directory());
+        results.writeCharts(charts());
         print(results.text());
         return problems.isEmpty();
     }

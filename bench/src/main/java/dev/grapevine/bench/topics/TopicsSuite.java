@@ -154,7 +154,7 @@ public final class TopicsSuite extends Comparison {
 
     @Override
     protected boolean finish(Results results) throws IOException {
-        new TopicsReport(results).writeCharts(file().directory());
+        new TopicsReport(results).writeCharts(charts());
         return true;
     }
 

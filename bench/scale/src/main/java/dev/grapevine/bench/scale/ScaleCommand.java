@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
             "  # A first look",
             "  bench/run scale --members 100,300 --without partition",
             "  # All sizes, with tables and plots",
-            "  bench/run scale --out results --report scale.html",
+            "  bench/run scale --out tables --report scale.html",
             "  # The load of single features",
             "  bench/run scale --features quorum-ring,locks --members 100,400",
             "  # Your own fleet",
@@ -134,6 +134,9 @@ public final class ScaleCommand implements Callable<Integer> {
             description = "Write the tables (README.md), plots (PNG) and results.json there, after each size.")
     private @Nullable Path out;
 
+    @Option(names = "--results", paramLabel = "DIR", description = "Keep results.json there, and not in --out.")
+    private @Nullable Path resultsDirectory;
+
     @Option(
             names = "--append",
             description = "Keep the other sizes that --out already has, so that sizes can be run one by one.")
@@ -157,6 +160,8 @@ public final class ScaleCommand implements Callable<Integer> {
         for (int size : members) output.checkRange("--members", size, MIN_MEMBERS, MAX_MEMBERS);
         output.checkRange("--partial-view-from", partialViewFrom, 0, Integer.MAX_VALUE);
         output.checkDirectory("--out", out);
+        output.checkDirectory("--results", resultsDirectory);
+        if (resultsDirectory != null && out == null) throw output.usageError("--results needs --out");
         if (out != null && ScaleReport.wouldOverwrite(out))
             throw output.usageError("--out: " + out + " has a README.md of its own: choose another directory");
         if (append && out == null) throw output.usageError("--append needs --out");
@@ -177,13 +182,17 @@ public final class ScaleCommand implements Callable<Integer> {
                         break;
                     }
                     progress.step();
-                    if (out != null) report(workload).write(out);
+                    if (out != null) report(workload).write(out, stored(out));
                 }
             }
             ScaleReport report = report(workload);
-            if (out != null && interrupts.cancelled().get()) report.write(out);
+            if (out != null && interrupts.cancelled().get()) report.write(out, stored(out));
             return output.show(report, report.page(), report.succeeded());
         }
+    }
+
+    private Path stored(Path pages) {
+        return Objects.requireNonNullElse(resultsDirectory, pages);
     }
 
     private Workload workload() {
@@ -277,6 +286,6 @@ public final class ScaleCommand implements Callable<Integer> {
                 new TreeMap<>(problems),
                 sizes,
                 List.copyOf(featureLoads));
-        return append && out != null ? report.withEarlier(out) : report;
+        return append && out != null ? report.withEarlier(stored(out)) : report;
     }
 }

@@ -1,5 +1,7 @@
 package dev.grapevine.bench.scale;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.grapevine.bench.results.Chart;
 import dev.grapevine.bench.results.ResultFile;
 import dev.grapevine.bench.results.Table;
@@ -32,6 +34,7 @@ record ScaleReport(
         List<FeatureLoad> features) {
     private static final String RESULTS = "results";
     private static final String PAGE = "README.md";
+    private static final String WRITTEN_BY = "\n\nWritten by `";
 
     /** Judges the results. */
     ScaleReport(
@@ -80,8 +83,9 @@ record ScaleReport(
     }
 
     /** Returns whether writing there would replace a {@code README.md} that is not ours. */
-    static boolean wouldOverwrite(Path directory) {
-        return Files.exists(directory.resolve(PAGE)) && !Files.exists(new ResultFile(directory, RESULTS).path());
+    static boolean wouldOverwrite(Path directory) throws IOException {
+        Path page = directory.resolve(PAGE);
+        return Files.exists(page) && !Files.readString(page, ISO_8859_1).contains(WRITTEN_BY + "bench/run scale");
     }
 
     private long count(boolean met) {
@@ -137,10 +141,10 @@ record ScaleReport(
         return page.outcome(succeeded(), summary()).reproduceWith(command);
     }
 
-    /** Writes {@code README.md} with the tables, the plots that it shows, and {@code results.json}. */
-    void write(Path directory) throws IOException {
-        new ResultFile(directory, RESULTS).write(this);
-        StringBuilder text = new StringBuilder("# " + title() + "\n\nWritten by `" + command + "`.\n\n");
+    /** Writes {@code README.md} with the tables and the plots that it shows, and {@code results.json} into {@code results}. */
+    void write(Path directory, Path results) throws IOException {
+        new ResultFile(results, RESULTS).write(this);
+        StringBuilder text = new StringBuilder("# " + title() + WRITTEN_BY + command + "`.\n\n");
         text.append(setting()).append("\n\n");
         for (String problem : problems.values())
             text.append("**").append(problem).append("**\n\n");

@@ -87,6 +87,18 @@ class ScaleCommandTest {
     }
 
     @Test
+    void theRawResultsCanBeKeptApartFromThePage(@TempDir Path pages, @TempDir Path results) {
+        String options = "--members 20 --duration 1s --without services,ring,map,restart,partition --append --out "
+                + pages + " --results";
+        run(options, results.toString());
+
+        assertThat(pages.resolve("README.md")).exists();
+        assertThat(pages.resolve("results.json")).doesNotExist();
+        assertThat(run("--seed 2 " + options, results.toString())).isEqualTo(2);
+        assertThat(err.toString()).contains(results.resolve("results.json") + " has another workload or seed");
+    }
+
+    @Test
     void aForeignReadmeIsLeftAlone(@TempDir Path directory) throws IOException {
         Path readme = Files.writeString(directory.resolve("README.md"), "mine");
 
@@ -97,7 +109,7 @@ class ScaleCommandTest {
 
     @Test
     void anIncompleteSizeStaysMarkedUntilItIsRunAgain(@TempDir Path directory) throws IOException {
-        report(30, Map.of(30, "Interrupted at 30 members.")).write(directory);
+        report(30, Map.of(30, "Interrupted at 30 members.")).write(directory, directory);
 
         assertThat(report(40, Map.of()).withEarlier(directory).problems()).containsOnlyKeys(30);
         assertThat(report(30, Map.of()).withEarlier(directory).problems()).isEmpty();
