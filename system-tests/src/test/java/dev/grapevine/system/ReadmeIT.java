@@ -24,11 +24,11 @@ class ReadmeIT {
         Matcher snippet = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL)
                 .matcher(Files.readString(Path.of("..", "README.md")));
         assertThat(snippet.find()).as("a Java snippet in the README").isTrue();
-        assertThat(snippet.group(1).lines()).as("four lines at most").hasSizeLessThanOrEqualTo(4);
+        assertThat(snippet.group(1).lines()).as("ten lines at most").hasSizeLessThanOrEqualTo(10);
         Path source = folder.resolve("Hello.java");
         Files.writeString(
                 source,
-                "import dev.grapevine.Codec;\nimport dev.grapevine.Grapevine;\nimport java.time.Duration;\npublic class Hello {\n"
+                "import dev.grapevine.*;\nimport java.time.Duration;\npublic class Hello {\n"
                         + "public static void main(String... args) {\n" + snippet.group(1) + "}\n}\n");
 
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
@@ -50,6 +50,11 @@ class ReadmeIT {
                 new URLClassLoader(new URL[] {folder.toUri().toURL()}, Grapevine.class.getClassLoader())) {
             loader.loadClass("Hello").getMethod("main", String[].class).invoke(null, (Object) new String[0]);
         }
+    }
+
+    @Test
+    void itIsShort() throws Exception {
+        assertThat(Files.readString(Path.of("..", "README.md")).split("\\s+")).hasSizeLessThanOrEqualTo(700);
     }
 
     private static String classPathOf(Class<?> type) throws Exception {

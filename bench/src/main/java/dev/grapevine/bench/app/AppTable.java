@@ -1,5 +1,10 @@
 package dev.grapevine.bench.app;
 
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import dev.grapevine.bench.results.Chart;
 import static dev.grapevine.bench.results.Numbers.brief;
 
 import dev.grapevine.bench.library.Library;
@@ -34,24 +39,55 @@ public final class AppTable {
 
     String all() {
         Table table = header();
-        for (Workload workload : workloads) addRow(table, "", workload);
+        for (Workload workload : workloads) addRow(table, workload);
         return addMean(table) + "\nFailed measurements: " + results.failures().size() + ".\n" + results.footnote();
     }
 
-    /** Returns the rows with the highest and the lowest ratio, for the README. */
-    public String bestAndWorst() {
+    /** Returns the README's sentences about {@link #writeChart}. */
+    public String worstAndMean() {
+        Workload worst = worstFirst().getFirst();
+        return "Our worst row is `%s`: %s times the speed of %s, and %s with encryption. The geometric mean of all %d is %s.\n"
+                .formatted(
+                        worst.name(),
+                        brief(ratio(Library.GRAPEVINE, worst)),
+                        fastestPeer(worst).label(),
+                        brief(ratio(Library.ENCRYPTED, worst)),
+                        comparable().size(),
+                        brief(geometricMean(workload -> ratio(Library.GRAPEVINE, workload))));
+    }
+
+    /** Draws each workload's ratio as a bar, into a PNG file. */
+    public void writeChart(Path file) throws IOException {
+        List<Workload> sorted = worstFirst();
+        List<String> names = sorted.stream()
+                .map(workload -> workload.name() + " vs " + fastestPeer(workload).label())
+                .toList();
+        Map<String, List<Double>> bars = new LinkedHashMap<>();
+        for (Library library : List.of(Library.GRAPEVINE, Library.ENCRYPTED))
+            bars.put(library.label(), sorted.stream().map(workload -> ratio(library, workload)).toList());
+        Chart.writeRatios("operations per second, relative to the fastest peer", names, bars, file);
+    }
+
+    private List<Workload> worstFirst() {
         List<Workload> sorted = comparable().stream()
                 .sorted(Comparator.comparingDouble(workload -> ratio(Library.GRAPEVINE, workload)))
                 .toList();
         if (Double.isNaN(ratio(Library.GRAPEVINE, sorted.getLast())))
             throw new IllegalStateException(
                     "a peer failed in every run of " + sorted.getLast().name());
-        Table table = header();
-        addRow(table, "best: ", sorted.getLast());
-        addRow(table, "worst: ", sorted.getFirst());
-        return "Our best and our worst of the %d [application workloads](docs/reference/performance.md#application-workloads) whose writes are not coalesced:\n\n"
-                        .formatted(sorted.size())
-                + addMean(table);
+        return sorted;
+    }
+
+    private Library fastestPeer(Workload workload) {
+        return Collections.max(
+                peers(workload),
+                Comparator.comparingDouble(peer -> results.median(peer, workload.scenario(), Figure.OPERATIONS_PER_SECOND)));
+    }
+
+    private List<Library> peers(Workload workload) {
+        return columns.stream()
+                .filter(peer -> !peer.isGrapevine() && workload.runsOn(peer))
+                .toList();
     }
 
     private List<Workload> comparable() {
@@ -65,7 +101,7 @@ public final class AppTable {
         return new Table("operations/s, " + Workload.MEMBERS + " members", labels);
     }
 
-    private void addRow(Table table, String prefix, Workload workload) {
+    private void addRow(Table table, Workload workload) {
         List<String> cells = new ArrayList<>();
         for (Library library : columns)
             cells.add(brief(results.median(library, workload.scenario(), Figure.OPERATIONS_PER_SECOND)));
@@ -74,7 +110,7 @@ public final class AppTable {
         cells.add(ratios.length < 2 ? "" : brief(ratios[0]) + " to " + brief(ratios[ratios.length - 1]));
         cells.add(brief(coldRatio(workload)));
         cells.add(brief(ratio(Library.ENCRYPTED, workload)));
-        table.row(prefix + "`" + workload.name() + (workload.isCoalesced() ? "`, coalesced" : "`"), cells);
+        table.row("`" + workload.name() + (workload.isCoalesced() ? "`, coalesced" : "`"), cells);
     }
 
     private Table addMean(Table table) {
@@ -104,9 +140,6 @@ public final class AppTable {
     }
 
     private double[] ratios(Library library, Workload workload, Scenario scenario) {
-        List<Library> peers = columns.stream()
-                .filter(peer -> !peer.isGrapevine() && workload.runsOn(peer))
-                .toList();
-        return results.ratios(library, peers, scenario, Figure.OPERATIONS_PER_SECOND);
+        return results.ratios(library, peers(workload), scenario, Figure.OPERATIONS_PER_SECOND);
     }
 }

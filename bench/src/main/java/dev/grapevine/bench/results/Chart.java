@@ -1,5 +1,10 @@
 package dev.grapevine.bench.results;
 
+import java.util.Map;
+import org.knowm.xchart.HorizontalBarChart;
+import org.knowm.xchart.HorizontalBarChartBuilder;
+import org.knowm.xchart.AnnotationLine;
+import org.knowm.xchart.style.HorizontalBarStyler;
 import java.awt.Color;
 import java.awt.Graphics2D;
 import java.awt.image.BufferedImage;
@@ -109,6 +114,20 @@ public final class Chart {
             panel.dispose();
         }
         ImageIO.write(image, "png", file.toFile());
+    }
+
+    /** Writes a small PNG file of horizontal bars, with a line at 1. Each series has a value for each name, from the top down. */
+    public static void writeRatios(String axis, List<String> names, Map<String, List<Double>> series, Path file)
+            throws IOException {
+        HorizontalBarChart bars = new HorizontalBarChartBuilder().width(680).height(320).xAxisTitle(axis).build();
+        HorizontalBarStyler style = bars.getStyler();
+        style.setXAxisDecimalPattern("0.0×").setPlotGridHorizontalLinesVisible(false).setYAxisTickMarkSpacingHint(1);
+        style.setYAxisLabelAlignment(AxesChartStyler.TextAlignment.Right).setLocale(Locale.ROOT);
+        style.setChartBackgroundColor(Color.WHITE).setLegendBorderColor(Color.WHITE).setLegendPosition(LegendPosition.InsideNE);
+        style.setSeriesColors(new Color[] {new Color(COLORS[0]), new Color(COLORS[1])});
+        series.forEach((name, values) -> bars.addSeries(name, values, names));
+        bars.addAnnotation(new AnnotationLine(1, true, false));
+        Files.write(file, ChartEncoder.getBytes(bars, "png"));
     }
 
     private XYChart fitted() {

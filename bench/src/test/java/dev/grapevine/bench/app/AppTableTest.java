@@ -25,16 +25,12 @@ class AppTableTest {
     }
 
     @Test
-    void theReadmeShowsTheWorstWorkloadAsWellAsTheBest() {
+    void theReadmeNamesTheWorstWorkload() {
         List<Workload> three = Workload.DEFAULT.subList(0, 3);
         Results results =
                 results(run(1, Library.GRAPEVINE, three, 2, 10, 0.5), run(1, Library.JGROUPS, three, 1, 1, 1));
 
-        assertThat(new AppTable(results).bestAndWorst())
-                .contains(
-                        "best: `" + three.get(1).name(),
-                        "worst: `" + three.get(2).name())
-                .doesNotContain(three.getFirst().name());
+        assertThat(new AppTable(results).worstAndMean()).contains("`" + three.get(2).name() + "`: 0.50 times the speed of JGroups");
     }
 
     @Test
@@ -46,7 +42,7 @@ class AppTableTest {
                 new AppTable(results(run(1, Library.GRAPEVINE, two, 50, 2), run(1, Library.HAZELCAST, two, 1, 1)));
 
         assertThat(table.all()).contains("`counter`, coalesced", "not coalesced | | | **2.00** |");
-        assertThat(table.bestAndWorst()).doesNotContain("counter");
+        assertThat(table.worstAndMean()).contains("mean of all 1 is 2.00");
     }
 
     /** Each run has the rates of Grapevine and of two peers. */

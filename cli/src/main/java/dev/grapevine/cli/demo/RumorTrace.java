@@ -21,9 +21,17 @@ final class RumorTrace {
      * A packet to draw.
      *
      * @param id counts from 1
-     * @param hasRumor true if it carries the rumor itself; false if it is a call between two nodes that both know it
      */
-    record Packet(int id, double round, int from, int to, boolean hasRumor, boolean isLost) {}
+    record Packet(int id, double round, int from, int to, Kind kind, boolean isLost) {}
+
+    enum Kind {
+        /** The rumor itself. */
+        PAYLOAD,
+        /** A call between two nodes that both know the rumor. */
+        REDUNDANT,
+        /** A call from a node that knows the rumor to one that does not. It is drawn only if it is lost. */
+        CALL
+    }
 
     /**
      * The trace so far.
@@ -94,19 +102,21 @@ final class RumorTrace {
         if (awaited.isEmpty()) return;
         if (message instanceof RumorMessage.Payloads(var batch)
                 && batch.stream().anyMatch(copy -> Arrays.equals(copy.payload(), payload))) {
-            add(from, to, true, isLost);
+            add(from, to, Kind.PAYLOAD, isLost);
             if (!isLost) isUnderway.set(to);
         } else if (isRound
                 && message instanceof RumorMessage.Digest digest
                 && !digest.complete()
-                && informedAt[from] != null
-                && informedAt[to] != null) add(from, to, false, isLost);
+                && informedAt[from] != null) {
+            if (informedAt[to] != null) add(from, to, Kind.REDUNDANT, isLost);
+            else if (isLost) add(from, to, Kind.CALL, true);
+        }
     }
 
     void onDelivered(int node, int from, byte[] delivered) {
         if (!Arrays.equals(delivered, payload)) return;
         // A packet that takes a detour through a third node is opaque on its way.
-        if (node != origin && !isUnderway.get(node)) add(from, node, true, false);
+        if (node != origin && !isUnderway.get(node)) add(from, node, Kind.PAYLOAD, false);
         informedAt[node] = node == origin ? 0 : round();
         awaited.clear(node);
     }
@@ -115,12 +125,12 @@ final class RumorTrace {
         awaited.clear(node);
     }
 
-    private void add(int from, int to, boolean hasRumor, boolean isLost) {
+    private void add(int from, int to, Kind kind, boolean isLost) {
         double now = round();
         while (redundant.size() <= now) redundant.add(0);
-        if (hasRumor) payloads++;
-        else redundant.set((int) now, redundant.getLast() + 1);
-        packets.add(new Packet(++packetCount, now, from, to, hasRumor, isLost));
+        if (kind == Kind.PAYLOAD) payloads++;
+        if (kind == Kind.REDUNDANT) redundant.set((int) now, redundant.getLast() + 1);
+        packets.add(new Packet(++packetCount, now, from, to, kind, isLost));
         while ((now - packets.getFirst().round()) * options.interval().toNanos() > KEPT_NANOS) packets.removeFirst();
     }
 

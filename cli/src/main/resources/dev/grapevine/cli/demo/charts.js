@@ -24,8 +24,8 @@ function Chart({ id, label, height, xLabel, x, series, yMax, unit = '' }) {
     chart.current = new uPlot({
       width: box.current.clientWidth, height, legend: { show: false }, cursor: { show: false }, padding: [8, 12, 0, 0],
       scales: { x: { time: false }, y: { range: (plot, min, max) => [0, limit.current ?? Math.max(5, max ?? 0)] } },
-      axes: [{ ...axis, size: 20, gap: 0, label: xLabel, labelSize: 16, labelFont: '12px system-ui' },
-        { ...axis, size: 48, gap: 0, space: 22, values: (plot, ticks) => ticks.map(tick => tick + unit) }],
+      axes: [{ ...axis, size: 22, gap: 5, label: xLabel, labelSize: 16, labelFont: '12px system-ui' },
+        { ...axis, size: 52, gap: 4, space: 22, values: (plot, ticks) => ticks.map(tick => tick + unit) }],
       series: [{}, ...series.map(({ values, color: name, paths, ...options }) =>
         ({ points: { show: false }, ...paths ? { paths, fill: color(name), width: 0 } : { stroke: color(name) }, ...options }))],
     }, [], box.current);

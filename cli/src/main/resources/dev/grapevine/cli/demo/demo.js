@@ -49,10 +49,12 @@ function asShown(state) {
   const now = Math.max(0, rumor.roundAt(performance.now()) - rumor.flight);
   const knows = rumor.informedAt.map(round => round !== null && round <= now);
   const isDone = rumor.lastRound !== null && now >= rumor.lastRound;
+  const ahead = kind => rumor.packets.filter(packet => packet.kind === kind && packet.round > now);
   return { ...rumor, knows, isDone, round: isDone ? rumor.lastRound : now,
     nodes: nodes.filter((node, i) => !node.isKilled || knows[i]).length,
     arrivals: rumor.informedAt.filter((_, i) => knows[i]).sort((x, y) => x - y),
-    redundant: isDone ? rumor.redundant : rumor.redundant.slice(0, Math.ceil(now)) };
+    payloads: rumor.payloads - ahead('PAYLOAD').length,
+    redundant: rumor.redundant.map((calls, round) => calls - ahead('REDUNDANT').filter(packet => Math.floor(packet.round) === round).length) };
 }
 
 function outcome(state, run) {

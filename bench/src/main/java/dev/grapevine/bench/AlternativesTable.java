@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
-/** The table in the README that compares Grapevine with other systems. */
-record ReadmeComparison(Results membership, Results topics, Results state, Results service) {
+/** The table that compares Grapevine with other systems. */
+record AlternativesTable(Results membership, Results topics, Results state, Results service) {
     private static final int MEMBERS = 3;
 
     String table() {
@@ -21,7 +21,7 @@ record ReadmeComparison(Results membership, Results topics, Results state, Resul
                 | | Grapevine | JGroups | Hazelcast | memberlist | Consul |
                 |---|---|---|---|---|---|
                 | what it is | Java library, agent | Java library | Java data grid | Go library | servers and agents |
-                | who decides membership | gossip | a coordinator | the oldest member | gossip | gossip; Raft for the catalog |
+                | who decides membership | gossip | a coordinator | the oldest node | gossip | gossip; Raft for the catalog |
                 | **choose it for** | CRDTs without servers, simulation tests, evidence for failures \
                 | agreed views, total order, IP multicast \
                 | data larger than one heap, SQL, clients in other languages \
@@ -29,9 +29,9 @@ record ReadmeComparison(Results membership, Results topics, Results state, Resul
                 | locks, check-and-set, ACLs, a service mesh, several datacenters |
                 | years in production | none | **many** | **many** | **many** | **many** |
                 """
-                + row("a killed member is seen by all, s", membership, many, Figure.DETECTION_SECONDS)
-                + row("idle traffic per member, B/s", membership, many, Figure.IDLE_BYTES)
-                + row("memory per member, KiB", membership, many, Figure.RESIDENT_KIB)
+                + row("a killed node is seen by all, s", membership, many, Figure.DETECTION_SECONDS)
+                + row("idle traffic per node, B/s", membership, many, Figure.IDLE_BYTES)
+                + row("memory per node, KiB", membership, many, Figure.RESIDENT_KIB)
                 + row("pub/sub, 1 KiB messages/s", topics, Scenario.of(MEMBERS, 1024), Figure.MESSAGES_PER_SECOND)
                 + row(
                         "pub/sub, p99 latency, µs",
@@ -44,7 +44,7 @@ record ReadmeComparison(Results membership, Results topics, Results state, Resul
                         service,
                         ServiceSuite.CRASHED_HOLDER,
                         Figure.LOCK_FREE_SECONDS)
-                + "\nA dash means not measured. The first three figures are from one run with %d members, the others are with %d.\n"
+                + "\nA dash means not measured. The first three figures are from one run with %d nodes, the others are with %d.\n"
                         .formatted(many.members(), MEMBERS);
     }
 
