@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends the same requests to one application on Spring Session's own stores and on Grapevine (docs/how-to/sessions.md). */
+/** Sends the same requests to one application on Spring Session's own stores and on Grapevine (docs/reference/sessions.md). */
 @Tag("long")
 @Timeout(value = 40, unit = TimeUnit.MINUTES)
 class SessionComparisonIT {
@@ -122,7 +122,7 @@ class SessionComparisonIT {
                     .append(" |\n");
         });
         System.out.print(table);
-        assertThat(Path.of("../docs/how-to/sessions.md")).content().contains(table);
+        assertThat(Path.of("../docs/reference/sessions.md")).content().contains(table);
     }
 
     /** Prints the median time of requests that go to three instances in turn. All rounds but the last five are warm-up. */
