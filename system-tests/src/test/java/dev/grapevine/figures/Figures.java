@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Writes the pictures in {@code docs/images}. Runs in this module's directory, as tests do. */
 public final class Figures {
-    private static final List<String> PARTS = List.of("plots", "dashboard");
+    private static final List<String> PARTS = List.of("plots", "demo", "dashboard");
 
     private Figures() {}
 
@@ -22,6 +22,7 @@ public final class Figures {
             RumorPicture.write(images.resolve("rumor.png"));
             GossipPlots.write(images);
         }
+        if (parts.contains("demo")) DemoPicture.write(images.resolve("demo.png"));
         if (parts.contains("dashboard")) DashboardPicture.write(images.resolve("dashboard.png"));
         System.out.println("written: " + String.join(", ", parts));
     }

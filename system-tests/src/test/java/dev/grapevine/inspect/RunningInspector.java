@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs {@code grapevine inspect ... --http} or {@code grapevine ui} on its own thread. */
+/** Runs {@code grapevine inspect ... --http}, {@code ui} or {@code demo --ui} on its own thread. */
 public final class RunningInspector implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Thread thread;
-    final String address;
+    public final String address;
 
     public RunningInspector(String... arguments) throws InterruptedException {
         this(commandLine("inspect", arguments, "--interval=200ms", "--json"), false);
@@ -31,6 +31,10 @@ public final class RunningInspector implements AutoCloseable {
 
     static RunningInspector ui(String... arguments) {
         return new RunningInspector(commandLine("ui", arguments), true);
+    }
+
+    public static RunningInspector demo(String... arguments) {
+        return new RunningInspector(commandLine("demo", arguments, "--ui"), true);
     }
 
     private static List<String> commandLine(String command, String[] arguments, String... options) {

@@ -123,4 +123,16 @@ class DemoCommandIT {
         assertThat(result.out()).isEmpty();
         assertThat(result.err().strip()).doesNotContain("\n").contains(value.equals("1") ? "" : value);
     }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            --ui --kill 1      | --kill does not work with --ui
+            --ui --nodes 501   | --nodes must be within 2 to 500
+            --http 127.0.0.1:0 | --http needs --ui
+            """)
+    void anOptionThatWouldBeIgnoredIsRejected(String options, String message) {
+        Result result = demo(options.split(" "));
+        assertThat(result.exit()).isEqualTo(2);
+        assertThat(result.err()).contains(message);
+    }
 }

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.grapevine.demo;
+
+import org.jspecify.annotations.NullMarked;
