@@ -124,6 +124,10 @@
     <gradle.version>9.3.1</gradle.version>
     <kubernetes-helm.version>4.2.0</kubernetes-helm.version>
     <kubernetes-server.version>1.34.3</kubernetes-server.version>
+    <kustomize.version>5.8.1</kustomize.version>
+    <lychee.version>0.23.0</lychee.version>
+    <mdbook.version>0.5.2</mdbook.version>
+    <mdbook-mermaid.version>0.17.0</mdbook-mermaid.version>
     <postgresql.version>18.6</postgresql.version>
     <nomad.version>1.11.3</nomad.version>
     <openjdk-21.version>21.0.10</openjdk-21.version>

@@ -44,3 +44,20 @@ jobs:
           path: |
             target/verify/
             **/target/*-reports/
+
+  site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+          cache: maven
+      - uses: mamba-org/setup-micromamba@v2
+      - run: scripts/site # fails on a broken link
+      - uses: actions/upload-artifact@v5
+        with:
+          name: site
+          path: target/site/

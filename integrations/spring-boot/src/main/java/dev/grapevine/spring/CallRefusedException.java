@@ -16,7 +16,7 @@ public final class CallRefusedException extends RuntimeException {
         LIMIT_EXCEEDED,
         /**
          * The member that keeps the key's bucket has not decided. The limit fails closed, or the member that has {@linkplain
-         * RateLimiter.Decision#isFallback decided in its place} has too few permits.
+         * dev.grapevine.coordination.RateLimiter.Decision#isFallback decided in its place} has too few permits.
          */
         LIMIT_UNAVAILABLE,
         /** Another caller holds the lock, the group is not available, or the thread was interrupted, which it then still is. */
