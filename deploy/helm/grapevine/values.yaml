@@ -1,8 +1,13 @@
+# README.md describes each value.
 image:
   repository: "" # required: where you pushed the image that scripts/dist builds
   tag: "" # defaults to the chart's appVersion
+  digest: "" # such as sha256:..., in place of the tag
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+
+nameOverride: ""
+fullnameOverride: ""
 
 # Required: the name of a Secret with the entries http-token, http-read-token and, without TLS, key.
 existingSecret: ""
@@ -49,4 +54,27 @@ resources:
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
+affinity: {}
 podAnnotations: {}
+podLabels: {}
+
+serviceAccount:
+  create: true
+  name: "" # defaults to the name of the other objects
+  annotations: {}
+rbac:
+  create: true # the Role that lets the agents list pods, and its binding
+
+# These two meet the Pod Security Standard "restricted".
+podSecurityContext:
+  runAsNonRoot: true
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []

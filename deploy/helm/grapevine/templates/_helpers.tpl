@@ -1,5 +1,24 @@
 {{- define "grapevine.name" -}}
-{{ .Release.Name }}{{ if not (contains "grapevine" .Release.Name) }}-grapevine{{ end }}
+{{ .Values.nameOverride | default .Chart.Name }}
+{{- end }}
+
+{{- define "grapevine.fullname" -}}
+{{- $name := include "grapevine.name" . }}
+{{- $usual := contains $name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $name) }}
+{{- .Values.fullnameOverride | default $usual | trunc 63 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "grapevine.serviceAccount" -}}
+{{- if .Values.serviceAccount.create }}
+{{- .Values.serviceAccount.name | default (include "grapevine.fullname" .) | quote }}
+{{- else }}
+{{- required "set serviceAccount.name to an existing account, or serviceAccount.create to true" .Values.serviceAccount.name | quote }}
+{{- end }}
+{{- end }}
+
+{{- define "grapevine.image" -}}
+{{ required "set image.repository to where you pushed the image of scripts/dist" .Values.image.repository }}
+{{- with .Values.image.digest }}@{{ . }}{{ else }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ end }}
 {{- end }}
 
 {{- define "grapevine.cluster" -}}
@@ -7,7 +26,7 @@
 {{- end }}
 
 {{- define "grapevine.host" -}}
-{{ include "grapevine.name" . }}.{{ .Release.Namespace }}.svc
+{{ include "grapevine.fullname" . }}.{{ .Release.Namespace }}.svc
 {{- end }}
 
 {{- define "grapevine.secret" -}}
@@ -15,15 +34,19 @@
 {{- end }}
 
 {{- define "grapevine.selector" -}}
-{app.kubernetes.io/name: grapevine, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+{app.kubernetes.io/name: {{ include "grapevine.name" . | quote }}, app.kubernetes.io/instance: {{ quote .Release.Name }}}
 {{- end }}
 
 {{- define "grapevine.metadata" -}}
 metadata:
-  name: {{ include "grapevine.name" . }}
+  name: {{ include "grapevine.fullname" . }}
+  {{- include "grapevine.namespaceAndLabels" . }}
+{{- end }}
+
+{{- define "grapevine.namespaceAndLabels" }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    app.kubernetes.io/name: grapevine
+    app.kubernetes.io/name: {{ include "grapevine.name" . | quote }}
     app.kubernetes.io/instance: {{ quote .Release.Name }}
     app.kubernetes.io/version: {{ quote .Chart.AppVersion }}
     app.kubernetes.io/managed-by: {{ .Release.Service }}
@@ -32,7 +55,7 @@ metadata:
 {{- define "grapevine.settings" -}}
 cluster: {{ include "grapevine.cluster" . | quote }}
 bind: 0.0.0.0:7946
-join: ['provider=k8s label_selector="app.kubernetes.io/name=grapevine,app.kubernetes.io/instance={{ .Release.Name }}"']
+join: ['provider=k8s label_selector="app.kubernetes.io/name={{ include "grapevine.name" . }},app.kubernetes.io/instance={{ .Release.Name }}"']
 data-directory: /data
 http: {address: "0.0.0.0:8500"}
 dns: {address: "0.0.0.0:8600"}

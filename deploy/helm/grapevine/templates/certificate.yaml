@@ -4,7 +4,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 {{ include "grapevine.metadata" . }}
 spec:
-  secretName: {{ include "grapevine.name" . }}-tls
+  secretName: {{ include "grapevine.fullname" . }}-tls
   issuerRef: {{ toJson .Values.certManager.issuerRef }}
   subject: {organizations: [grapevine]}
   dnsNames: [{{ include "grapevine.host" . }}]

@@ -6,24 +6,30 @@ spec:
   updateStrategy: {rollingUpdate: {maxUnavailable: 1, maxSurge: 0}} # two pods on one node would have the same name
   template:
     metadata:
-      labels: {{ include "grapevine.selector" . }}
+      {{- $selector := include "grapevine.selector" . | fromYaml }}
+      {{- range $label, $_ := .Values.podLabels }}
+      {{- if hasKey $selector $label }}{{ fail (printf "podLabels must not set %s, by which the agents find each other" $label) }}{{ end }}
+      {{- end }}
+      labels: {{ merge $selector (.Values.podLabels | default dict) | toJson }}
       annotations:
         checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      serviceAccountName: {{ include "grapevine.name" . }}
+      serviceAccountName: {{ include "grapevine.serviceAccount" . }}
+      automountServiceAccountToken: true # to list the other agents, also if the account's default is false
       enableServiceLinks: false # the Service's variables would begin with GRAPEVINE_, as settings do
       terminationGracePeriodSeconds: 60
       priorityClassName: {{ quote .Values.priorityClassName }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
-      securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      affinity: {{ toJson .Values.affinity }}
+      securityContext: {{ toJson .Values.podSecurityContext }}
       containers:
         - name: agent
-          image: "{{ required "set image.repository to where you pushed the image of scripts/dist" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "grapevine.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [agent, --config, /config/grapevine.conf]
           env:
@@ -35,6 +41,10 @@ spec:
             {{- if or (not .Values.certManager.enabled) (has (get .Values.settings "encryption-mode") (list "accept" "prefer")) }}
             - {name: GRAPEVINE_KEY, valueFrom: {secretKeyRef: {name: {{ include "grapevine.secret" . }}, key: key}}}
             {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          envFrom: {{ toJson .Values.extraEnvFrom }}
           ports:
             - {name: gossip-udp, containerPort: 7946, protocol: UDP}
             - {name: gossip-tcp, containerPort: 7946, protocol: TCP}
@@ -45,7 +55,7 @@ spec:
           livenessProbe: {httpGet: {path: /livez, port: http}, timeoutSeconds: 5}
           readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 5, timeoutSeconds: 5}
           resources: {{ toJson .Values.resources }}
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {{ toJson .Values.securityContext }}
           volumeMounts:
             - {name: config, mountPath: /config, readOnly: true}
             - {name: data, mountPath: /data}
@@ -55,18 +65,24 @@ spec:
             - {name: trust, mountPath: /trust, readOnly: true}
             {{- end }}
             {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
-        - {name: config, configMap: {name: {{ include "grapevine.name" . }}}}
+        - {name: config, configMap: {name: {{ include "grapevine.fullname" . }}}}
         {{- with .Values.dataHostPath }}
         - {name: data, hostPath: {path: {{ quote . }}, type: Directory}}
         {{- else }}
         - {name: data, emptyDir: {}}
         {{- end }}
         {{- if .Values.certManager.enabled }}
-        - {name: tls, secret: {secretName: {{ include "grapevine.name" . }}-tls}}
+        - {name: tls, secret: {secretName: {{ include "grapevine.fullname" . }}-tls}}
         {{- with .Values.certManager.trustBundle.configMap }}
         - {name: trust, configMap: {name: {{ quote . }}}}
         {{- end }}
         {{- else if .Values.certManager.trustBundle.configMap }}
         {{- fail "certManager.trustBundle needs certManager.enabled" }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}

@@ -1,6 +1,12 @@
+{{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
-{{ include "grapevine.metadata" . }}
+metadata:
+  name: {{ include "grapevine.serviceAccount" . }}
+  {{- include "grapevine.namespaceAndLabels" . }}
+  annotations: {{ toJson .Values.serviceAccount.annotations }}
+{{- end }}
+{{- if .Values.rbac.create }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -11,6 +17,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 {{ include "grapevine.metadata" . }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "grapevine.name" . }}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "grapevine.fullname" . }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ include "grapevine.name" . }}, namespace: {{ quote .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ include "grapevine.serviceAccount" . }}, namespace: {{ quote .Release.Namespace }}}
+{{- end }}

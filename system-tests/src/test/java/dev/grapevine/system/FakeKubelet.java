@@ -46,7 +46,7 @@ record FakeKubelet(KubernetesApiServer server, TestNetwork network, Path folder,
         process.environment().put("KUBERNETES_SERVICE_PORT", String.valueOf(api.getPort()));
         process.environment().put("GRAPEVINE_OPTS", "-Djava.io.tmpdir=/data"); // as in the image
         for (JsonNode variable : container.get("env"))
-            process.environment().put(variable.get("name").asString(), valueOf(variable.get("valueFrom"), pod));
+            process.environment().put(variable.get("name").asString(), valueOf(variable, pod));
         return new ChildProcess(process);
     }
 
@@ -92,7 +92,9 @@ record FakeKubelet(KubernetesApiServer server, TestNetwork network, Path folder,
         return directory;
     }
 
-    private String valueOf(JsonNode source, JsonNode pod) throws IOException, InterruptedException {
+    private String valueOf(JsonNode variable, JsonNode pod) throws IOException, InterruptedException {
+        if (variable.has("value")) return variable.get("value").asString();
+        JsonNode source = variable.get("valueFrom");
         if (source.has("fieldRef"))
             return pod.at("/" + source.at("/fieldRef/fieldPath").asString().replace('.', '/'))
                     .asString();

@@ -71,6 +71,11 @@ class HelmChartIT {
                 .contains("set certManager.issuerRef.name");
         assertThat(helm(1, "install a", REQUIRED + ",certManager.enable=true")).contains("enable", "not allowed");
         assertThat(helm(1, "install a", REQUIRED + TRUST_BUNDLE)).contains("needs certManager.enabled");
+        assertThat(helm(1, "install a", REQUIRED + ",serviceAccount.create=false"))
+                .contains("set serviceAccount.name");
+        assertThat(helm(1, "install a", REQUIRED + ",image.digest=latest")).contains("digest");
+        assertThat(helm(1, "install a", REQUIRED + ",podLabels.app\\.kubernetes\\.io/name=other"))
+                .contains("podLabels must not set app.kubernetes.io/name");
     }
 
     @Test
@@ -79,6 +84,65 @@ class HelmChartIT {
         addSecret(
                 "with-key", "agents", Map.of("key", "ab".repeat(32), "http-token", "write", "http-read-token", "read"));
         assertThat(runAgents("with-key", 1, 2)).doesNotContain("grapevine_certificate_remaining");
+    }
+
+    @Test
+    void agentsFindEachOtherWithTheNamesAndPodSettingsOfAPlatformTeam() throws Exception {
+        String namespace = "platform";
+        String digest = "sha256:" + "0".repeat(64);
+        install(namespace, REQUIRED + ",image.digest=" + digest + "," + """
+                nameOverride=discovery
+                fullnameOverride=agents
+                serviceAccount.name=gossip
+                serviceAccount.annotations.role=reader
+                podLabels.team=tea
+                affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].key=pool
+                affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator=Exists
+                podSecurityContext.fsGroup=7
+                securityContext.runAsUser=8
+                extraEnv[0].name=TZ
+                extraEnv[0].value=UTC
+                extraEnvFrom[0].configMapRef.name=proxy
+                extraVolumes[0].name=checks
+                extraVolumes[0].emptyDir.medium=Memory
+                extraVolumeMounts[0].name=checks
+                extraVolumeMounts[0].mountPath=/checks""".replace('\n', ','));
+        addSecret(
+                namespace, "agents", Map.of("key", "ab".repeat(32), "http-token", "write", "http-read-token", "read"));
+
+        JsonNode agents = only("apps", namespace, "daemonsets");
+        assertThat(agents.at("/metadata/name").asString()).isEqualTo("agents");
+        JsonNode pod = agents.at("/spec/template");
+        Map.of(
+                        "/metadata/labels/app.kubernetes.io~1name", "discovery",
+                        "/metadata/labels/team", "tea",
+                        "/spec/serviceAccountName", "gossip",
+                        "/spec/securityContext/fsGroup", "7",
+                        "/spec/containers/0/image", "registry.example.org/grapevine@" + digest,
+                        "/spec/containers/0/securityContext/runAsUser", "8",
+                        "/spec/containers/0/securityContext/readOnlyRootFilesystem", "true",
+                        "/spec/containers/0/envFrom/0/configMapRef/name", "proxy")
+                .forEach((path, value) ->
+                        assertThat(pod.at(path).asString()).as(path).isEqualTo(value));
+        assertThat(pod.at("/spec/affinity").findValuesAsString("key")).containsExactly("pool");
+        assertThat(pod.at("/spec/containers/0/env").findValuesAsString("name")).contains("TZ");
+        assertThat(pod.findValuesAsString("mountPath")).contains("/checks");
+        assertThat(server.send("GET", "/api/v1/namespaces/platform/serviceaccounts/gossip", ""))
+                .contains("\"role\":\"reader\"");
+        runAgents(namespace, 7, 8);
+    }
+
+    @Test
+    void anExistingServiceAccountGetsTheRoleUnlessThatIsTurnedOff() throws Exception {
+        String values = REQUIRED + ",serviceAccount.create=false,serviceAccount.name=ours";
+        install("own-account", values);
+        assertThat(server.send("GET", "/api/v1/namespaces/own-account/serviceaccounts", ""))
+                .doesNotContain("ours");
+        assertThat(only("rbac.authorization.k8s.io", "own-account", "rolebindings")
+                        .at("/subjects/0/name")
+                        .asString())
+                .isEqualTo("ours");
+        assertThat(helm(0, "template a", values + ",rbac.create=false")).doesNotContain("kind: Role");
     }
 
     @Test
@@ -198,10 +262,15 @@ class HelmChartIT {
     }
 
     private static JsonNode spec(String group, String namespace, String resource) throws Exception {
-        return JsonMapper.shared()
-                .readTree(server.send(
-                        "GET", "/apis/" + group + "/v1/namespaces/" + namespace + "/" + resource + "/grapevine", ""))
-                .get("spec");
+        return only(group, namespace, resource).get("spec");
+    }
+
+    private static JsonNode only(String group, String namespace, String resource) throws Exception {
+        JsonNode items = JsonMapper.shared()
+                .readTree(server.send("GET", "/apis/" + group + "/v1/namespaces/" + namespace + "/" + resource, ""))
+                .get("items");
+        assertThat(items).hasSize(1);
+        return items.get(0);
     }
 
     private static void addSecret(String namespace, String name, Map<String, String> entries) throws Exception {

@@ -169,7 +169,7 @@ class KubernetesIT {
     }
 
     /** Resolves fields and references to earlier variables, as the kubelet does. */
-    private static Map<String, String> variablesOf(JsonNode pod) {
+    static Map<String, String> variablesOf(JsonNode pod) {
         Map<String, String> variables = new HashMap<>();
         for (JsonNode variable : pod.at("/spec/containers/0/env")) {
             String[] field =
