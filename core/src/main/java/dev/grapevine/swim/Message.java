@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of the membership protocol. Layouts: {@code docs/explanation/protocols/native.md}. */
+/** The messages of the membership protocol. Layouts: {@code docs/reference/wire-format.md}. */
 public sealed interface Message extends Encodable, NamesSender {
     @Override
     default Message visitFields(Fields f) {

@@ -17,7 +17,7 @@ import dev.grapevine.wire.Fields;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** The layouts of the membership messages. {@code docs/explanation/protocols/native.md} has them as a table. */
+/** The layouts of the membership messages. {@code docs/reference/wire-format.md} has them as a table. */
 final class MessageCodec {
     private static final int MAX_SEQUENCE = 0xFFFF;
     private static final int MIN_MEMBER_BYTES = 15; // of a member on the wire

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class MembershipMessageTest {
-    // Types in docs/explanation/protocols/native.md.
+    // Types in docs/reference/wire-format.md.
     private static final int PING_REQUEST = 3;
     private static final int NACK = 4;
     private static final int CONFIRM_REQUEST = 5;
@@ -167,7 +167,7 @@ class MembershipMessageTest {
 
     @Test
     void aPingAndItsAckStayWithinTheIdleBudget() {
-        // docs/explanation/protocols/native.md: a probe's sequence number takes at most two bytes.
+        // docs/reference/wire-format.md: a probe's sequence number takes at most two bytes.
         assertThat(TestPackets.typed(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes())
                 .isEqualTo(12);
         assertThat(TestPackets.typed(new Message.Ack((1 << 14) - 1, 0)).sizeBytes())

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a single node in partial-view (HyParView) mode by feeding it packets. */
 class PartialViewTest {
-    private static final int OVERLAY = 18; // message type, see docs/explanation/protocols/native.md
+    private static final int OVERLAY = 18; // message type, see docs/reference/wire-format.md
 
     private static final List<HyParView.Message> SAMPLES = List.of(
             new HyParView.Message.Join(),

@@ -8,7 +8,7 @@ import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The transport's own messages. Layouts: {@code docs/explanation/protocols/transport.md}. */
+/** The transport's own messages. Layouts: {@code docs/reference/wire-format.md}. */
 sealed interface TransportMessage extends Encodable {
     /** The wire type of all of them. */
     int TYPE = 22;
