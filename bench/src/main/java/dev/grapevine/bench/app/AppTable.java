@@ -102,7 +102,7 @@ public final class AppTable {
         List<String> labels =
                 new ArrayList<>(columns.stream().map(Library::label).toList());
         labels.addAll(List.of("ratio to the fastest", "range", "ratio, cold", "ratio, encrypted"));
-        return new Table("operations/s, " + Workload.MEMBERS + " members", labels);
+        return new Table("operations/s, " + Workload.MEMBERS + " nodes", labels);
     }
 
     private void addRow(Table table, Workload workload) {

@@ -40,7 +40,7 @@ public final class RatioTable {
         List<Results.Run> complete = results.runs().stream()
                 .filter(run -> run.library().isGrapevine() && run.failure() == null)
                 .toList();
-        return "Clusters of Grapevine in which a member was suspected: %d of %d.\n"
+        return "Clusters of Grapevine in which a node was suspected: %d of %d.\n"
                 .formatted(complete.stream().filter(run -> run.suspicions() > 0).count(), complete.size());
     }
 

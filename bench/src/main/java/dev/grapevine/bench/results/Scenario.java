@@ -23,7 +23,7 @@ public record Scenario(
     public String toString() {
         if (workload != null) return workload;
         return members
-                + (members == 1 ? " member" : " members")
+                + (members == 1 ? " node" : " nodes")
                 + (sizeBytes == 0 ? "" : ", " + Numbers.size(sizeBytes))
                 + (perSecond == 0 ? "" : ", " + Numbers.format(perSecond) + "/s");
     }

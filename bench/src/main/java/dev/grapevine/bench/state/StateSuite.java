@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 /** Three members fill a replicated map. Then one writes alone, one reads, and a fourth member joins. */
 @Command(
         name = "state",
-        description = "Writes, reads, memory and the sync of a replicated map, with one member per process.",
+        description = "Writes, reads, memory and the sync of a replicated map, with one node per process.",
         footer = {"  bench/run state --runs 3", "  bench/run state --entries 100000 --libraries grapevine,encrypted"})
 public final class StateSuite extends Comparison {
     private static final int MEMBERS = 3;
@@ -133,7 +133,7 @@ public final class StateSuite extends Comparison {
 
     @Override
     public String tables(Results results) {
-        RatioTable table = new RatioTable(results, MEMBERS + " members", Library.INFINISPAN, Library.HAZELCAST);
+        RatioTable table = new RatioTable(results, MEMBERS + " nodes", Library.INFINISPAN, Library.HAZELCAST);
         for (Figure figure : List.of(
                 Figure.READS_PER_SECOND,
                 Figure.WRITES_PER_SECOND,
@@ -142,7 +142,7 @@ public final class StateSuite extends Comparison {
                 Figure.HEAP_BYTES_PER_ENTRY,
                 Figure.SYNC_SECONDS,
                 Figure.ENTRIES)) {
-            String label = figure == Figure.CPU_MICROS ? "CPU time per write and member, µs" : figure.label();
+            String label = figure == Figure.CPU_MICROS ? "CPU time per write and node, µs" : figure.label();
             table.row(label, Library.GRAPEVINE, SCENARIO, figure);
         }
         return table + "\n" + RatioTable.suspicions(results) + results.footnote();

@@ -50,7 +50,7 @@ final class TopicsReport {
     }
 
     private RatioTable table(int members) {
-        RatioTable table = new RatioTable(results, members + " members", Library.JGROUPS);
+        RatioTable table = new RatioTable(results, members + " nodes", Library.JGROUPS);
         List<Scenario> floods = scenarios(members, false);
         for (Scenario flood : floods) {
             String label = "messages/s, " + Numbers.size(flood.sizeBytes());
@@ -75,7 +75,7 @@ final class TopicsReport {
 
     void writeCharts(Path directory) throws IOException {
         if (clusterSizes.isEmpty()) return;
-        String cluster = ", " + clusterSizes.getFirst() + " members";
+        String cluster = ", " + clusterSizes.getFirst() + " nodes";
         Chart rates = new Chart("Throughput by message size" + cluster, "message size, bytes", "messages/s");
         Chart latencies = new Chart(
                 "Latency by rate, " + Numbers.size(TopicMember.PACED_BYTES) + cluster, "messages/s", "latency, µs");

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Figures {
     record Section(String heading, List<String> columns, List<List<String>> rows) {}
 
-    private final List<String> columns = new ArrayList<>(List.of("members"));
+    private final List<String> columns = new ArrayList<>(List.of("nodes"));
     private final Map<String, Map<String, List<String>>> rowsByHeading = new LinkedHashMap<>();
     private int column;
 
@@ -59,7 +59,7 @@ final class Figures {
         String feature = result.feature().toString();
         put("Bytes sent per second: the mean", feature, whole(result.load().mean()));
         put(
-                "Bytes sent per second: the busiest member",
+                "Bytes sent per second: the busiest node",
                 feature,
                 whole(result.load().busiest()));
         if (result.operations() > 0)
@@ -72,7 +72,7 @@ final class Figures {
             addLoad(steady.load());
             addSpread("health change", steady.health());
             addSpread("topic message", steady.topic());
-            put("Until the last member knows", "false failures meanwhile", whole(steady.falseFailures()));
+            put("Until the last node knows", "false failures meanwhile", whole(steady.falseFailures()));
             addHeap(steady.heap());
         }
         addRecovery("All start at once", size.start());
@@ -83,9 +83,9 @@ final class Figures {
     }
 
     private void addLoad(Load load) {
-        String heading = "Bytes sent per second and member";
+        String heading = "Bytes sent per second and node";
         put(heading, "mean", whole(load.mean()));
-        put(heading, "busiest member", whole(load.busiest()));
+        put(heading, "busiest node", whole(load.busiest()));
         put(heading, "busiest / mean", times(load.busiest() / load.mean()));
         put(heading, "share that crosses zones", whole(100 * load.crossZoneShare()) + " %");
         if (load.payloadCrossings() != null)
@@ -98,14 +98,14 @@ final class Figures {
 
     private void addSpread(String update, @Nullable Spread spread) {
         if (spread == null) return;
-        String heading = "Until the last member knows";
+        String heading = "Until the last node knows";
         put(heading, update + ", median", seconds(spread.medianSeconds(), FleetRun.DRAIN_LIMIT));
         put(heading, update + ", slowest", seconds(spread.maxSeconds(), FleetRun.DRAIN_LIMIT));
         put(heading, update + ", missed deliveries", Numbers.format(spread.missed()));
     }
 
     private void addHeap(Heap heap) {
-        String heading = "Heap per member, nothing shared";
+        String heading = "Heap per node, nothing shared";
         put(heading, "total, KiB", whole(heap.bytes() / 1024.0));
         if (heap.bytesPerInstance() != null) put(heading, "bytes per service instance", whole(heap.bytesPerInstance()));
     }

@@ -22,9 +22,9 @@ final class Operations {
     private static final RateLimit LIMIT = RateLimit.of(100, Duration.ofSeconds(1));
 
     static final String DESCRIPTION = "RPC, locks and rate limits: " + CALLS_PER_MEMBER_AND_MINUTE
-            + " calls per minute and member, to a random member or one of N keys. Queries: " + QUERIES_PER_MINUTE
+            + " calls per minute and node, to a random node or one of N keys. Queries: " + QUERIES_PER_MINUTE
             + " per minute, which all answer. Aggregates: one, to which all contribute. Jobs: " + JOBS
-            + ", which all members have, each due every " + JOB_PERIOD.toSeconds() + " s.";
+            + ", which all nodes have, each due every " + JOB_PERIOD.toSeconds() + " s.";
 
     private final Fleet fleet;
     private final Feature feature;

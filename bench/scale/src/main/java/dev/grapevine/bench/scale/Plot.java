@@ -28,13 +28,13 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
         List<Measurement> fullViews = Measurement.fullViews(sizes);
         List<Measurement> partialViews =
                 sizes.stream().filter(Measurement::partialView).toList();
-        Plot load = empty("load.png", "Load per member", "bytes sent per second", members)
+        Plot load = empty("load.png", "Load per node", "bytes sent per second", members)
                 .with("mean", steadyBySize(fullViews, Steady::load), Load::mean)
-                .with("busiest member", steadyBySize(fullViews, Steady::load), Load::busiest)
+                .with("busiest node", steadyBySize(fullViews, Steady::load), Load::busiest)
                 .with("mean, partial view", steadyBySize(partialViews, Steady::load), Load::mean)
                 .with("busiest, partial view", steadyBySize(partialViews, Steady::load), Load::busiest)
                 .withTheory("theory: constant", n -> 1);
-        Plot spread = empty("spread.png", "Time until the last member knows", "seconds", members)
+        Plot spread = empty("spread.png", "Time until the last node knows", "seconds", members)
                 .with("health change, median", steadyBySize(fullViews, Steady::health), Spread::medianSeconds)
                 .with("health change, slowest", steadyBySize(fullViews, Steady::health), Spread::maxSeconds)
                 .with("topic message, median", steadyBySize(sizes, Steady::topic), Spread::medianSeconds)
@@ -55,7 +55,7 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
         FeatureLoad.index(results).forEach((feature, sizes) -> {
             Plot plot = empty(FEATURES, feature.toString(), "bytes sent per second", sizes.keySet());
             plots.add(plot.with("mean", sizes, size -> size.load().mean())
-                    .with("busiest member", sizes, size -> size.load().busiest()));
+                    .with("busiest node", sizes, size -> size.load().busiest()));
         });
         return plots;
     }
@@ -89,7 +89,7 @@ record Plot(String file, String title, String unit, double[] members, List<Line>
     }
 
     Chart chart() {
-        Chart chart = new Chart(title, "members", unit).withLinearY();
+        Chart chart = new Chart(title, "nodes", unit).withLinearY();
         for (int i = 0; i < lines.size(); i++) {
             Line line = lines.get(i);
             if (line.dashed()) chart.addTheory(line.name(), members, line.values());

@@ -34,6 +34,8 @@ record ScaleReport(
         List<FeatureLoad> features) {
     private static final String RESULTS = "results";
     private static final String PAGE = "README.md";
+    private static final String INTRODUCTION = "This page shows what a simulated cluster costs as it grows."
+            + " The first table says which targets are met, and the others have one column for each number of nodes.";
     private static final String WRITTEN_BY = "\n\nWritten by `";
 
     /** Judges the results. */
@@ -136,7 +138,7 @@ record ScaleReport(
         for (Plot plot : Stream.concat(Plot.all(sizes).stream(), Plot.ofFeatures(features).stream())
                 .toList())
             page.logLines(
-                    plot.title(), "In " + plot.unit() + ".", "members", plot.members(), plot.unit(), plot.lines());
+                    plot.title(), "In " + plot.unit() + ".", "nodes", plot.members(), plot.unit(), plot.lines());
         for (String problem : problems.values()) page.outcome(false, problem);
         return page.outcome(succeeded(), summary()).reproduceWith(command);
     }
@@ -144,7 +146,7 @@ record ScaleReport(
     /** Writes {@code README.md} with the tables and the plots that it shows, and {@code results.json} into {@code results}. */
     void write(Path directory, Path results) throws IOException {
         new ResultFile(results, RESULTS).write(this);
-        StringBuilder text = new StringBuilder("# " + title() + WRITTEN_BY + command + "`.\n\n");
+        StringBuilder text = new StringBuilder("# " + title() + "\n\n" + INTRODUCTION + WRITTEN_BY + command + "`.\n\n");
         text.append(setting()).append("\n\n");
         for (String problem : problems.values())
             text.append("**").append(problem).append("**\n\n");

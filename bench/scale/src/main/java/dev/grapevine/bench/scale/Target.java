@@ -49,7 +49,7 @@ record Target(String target, String measured, @Nullable Boolean met) {
             });
             targets.add(growth(feature + ": the mean is", loads, Load::mean, 2));
             if (feature == Feature.QUORUM_RING)
-                targets.add(growth(feature + ": the busiest member's load is", loads, Load::busiest, 3));
+                targets.add(growth(feature + ": the busiest node's load is", loads, Load::busiest, 3));
             if (!failed.isEmpty())
                 targets.add(worst(
                         feature + ": at most 5 % of the operations fail",
@@ -67,7 +67,7 @@ record Target(String target, String measured, @Nullable Boolean met) {
         List<Target> targets = new ArrayList<>();
         targets.add(loadIsFlat(steady));
         targets.add(worst(
-                "the busiest member sends at most 3 times the mean",
+                "the busiest node sends at most 3 times the mean",
                 steadyBySize(sizes, s -> s.load().busiest() / s.load().mean()),
                 3,
                 Figures::times));
@@ -101,7 +101,7 @@ record Target(String target, String measured, @Nullable Boolean met) {
     }
 
     private static Target loadIsFlat(NavigableMap<Integer, Steady> steady) {
-        String target = "bytes/s per member at most double from the smallest size to the largest";
+        String target = "bytes/s per node at most double from the smallest size to the largest";
         if (steady.size() < 2) return unmeasured(target);
         double growth = steady.lastEntry().getValue().load().mean()
                 / steady.firstEntry().getValue().load().mean();
@@ -136,7 +136,7 @@ record Target(String target, String measured, @Nullable Boolean met) {
             Function<Measurement, @Nullable Recovery> phase) {
         Map<Integer, Double> counts = new TreeMap<>();
         bySize(sizes, phase).forEach((members, recovery) -> counts.put(members, (double) recovery.falseFailures()));
-        targets.add(worst(fault + ": no reachable member is declared failed", counts, 0, Figures::whole));
+        targets.add(worst(fault + ": no reachable node is declared failed", counts, 0, Figures::whole));
         targets.add(converges(fault, sizes, phase, 60));
     }
 

@@ -72,7 +72,7 @@ record Workload(
 
     /** Describes a run of {@code --features} at these rates. */
     String describeFeatures() {
-        return "Each feature runs by itself, on members in " + ZONES + " zones. Its load includes membership and "
+        return "Each feature runs by itself, on nodes in " + ZONES + " zones. Its load includes membership and "
                 + restartsPerMinute
                 + " restarts per minute, and is averaged over " + steadySeconds
                 + " s. Per minute in the whole cluster: topic messages "
@@ -81,7 +81,7 @@ record Workload(
     }
 
     String describe() {
-        StringBuilder text = new StringBuilder("Members in " + ZONES + " zones");
+        StringBuilder text = new StringBuilder("Nodes in " + ZONES + " zones");
         if (has(Part.SERVICES)) text.append(", " + SERVICES_PER_MEMBER + " services each");
         if (has(Part.RING)) text.append(", one ring");
         if (has(Part.TOPIC)) text.append(", one topic with " + PUBLISHERS + " publishers");

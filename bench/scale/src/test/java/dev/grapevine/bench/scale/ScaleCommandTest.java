@@ -62,7 +62,7 @@ class ScaleCommandTest {
         assertThat(exitCode).isEqualTo(1);
         assertThat(Files.readString(directory.resolve("README.md")))
                 .containsPattern("300 bytes of heap .* at 20 \\| not met")
-                .contains("| members | 20 | 24 (partial view) |");
+                .contains("| nodes | 20 | 24 (partial view) |");
     }
 
     @Tag("nightly")
@@ -134,7 +134,7 @@ class ScaleCommandTest {
         assertThat(targets)
                 .contains(
                         new Target("a tenth restarts: converged within 60 s", "not within 180 s at 100", false),
-                        new Target("a tenth restarts: no reachable member is declared failed", "2 at 100", false),
+                        new Target("a tenth restarts: no reachable node is declared failed", "2 at 100", false),
                         new Target("a third is partitioned: converged within 60 s", "–", null));
     }
 
