@@ -137,8 +137,7 @@ record ScaleReport(
         for (Section table : tables()) page.table(table.heading(), table.columns(), table.rows());
         for (Plot plot : Stream.concat(Plot.all(sizes).stream(), Plot.ofFeatures(features).stream())
                 .toList())
-            page.logLines(
-                    plot.title(), "In " + plot.unit() + ".", "nodes", plot.members(), plot.unit(), plot.lines());
+            page.logLines(plot.title(), "In " + plot.unit() + ".", "nodes", plot.members(), plot.unit(), plot.lines());
         for (String problem : problems.values()) page.outcome(false, problem);
         return page.outcome(succeeded(), summary()).reproduceWith(command);
     }
@@ -146,7 +145,8 @@ record ScaleReport(
     /** Writes {@code README.md} with the tables and the plots that it shows, and {@code results.json} into {@code results}. */
     void write(Path directory, Path results) throws IOException {
         new ResultFile(results, RESULTS).write(this);
-        StringBuilder text = new StringBuilder("# " + title() + "\n\n" + INTRODUCTION + WRITTEN_BY + command + "`.\n\n");
+        StringBuilder text =
+                new StringBuilder("# " + title() + "\n\n" + INTRODUCTION + WRITTEN_BY + command + "`.\n\n");
         text.append(setting()).append("\n\n");
         for (String problem : problems.values())
             text.append("**").append(problem).append("**\n\n");
