@@ -1,5 +1,6 @@
 package dev.grapevine.docs;
 
+import org.commonmark.node.Text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
@@ -31,6 +32,21 @@ class GlossaryTest {
                                 .find())
                         .filter(file -> words(file).anyMatch(replaced.asMatchPredicate())))
                 .as("files that should say: " + replacement)
+                .isEmpty();
+    }
+
+    /** Names in code, quoted output, and the titles of findings in other systems are not prose. */
+    @Test
+    void aCopyOfTheServiceIsAlwaysCalledANode() {
+        Pattern otherWord = Pattern.compile(
+                "(?i)(?<![\\w-])(members?(?! lists?)|(?<!service )instances?|(two|three|five|\\d+) replicas of (a|the|your) (service|application))(?![\\w-])");
+
+        assertThat(Page.ALL.stream()
+                        .filter(page -> page.path().toString().matches("README.md|(docs|deploy|examples)/.*"))
+                        .filter(page -> !page.path().endsWith("findings.md"))
+                        .flatMap(page -> page.all(Text.class)
+                                .filter(text -> otherWord.matcher(text.getLiteral()).find())
+                                .map(text -> page.path() + ":" + Page.lineOf(text))))
                 .isEmpty();
     }
 

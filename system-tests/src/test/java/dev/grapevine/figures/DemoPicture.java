@@ -22,7 +22,7 @@ final class DemoPicture {
             browser.awaitText("#outcome", "know each other");
             browser.awaitText("#load-part", "packets per round");
             page.click("#rumor");
-            page.waitForFunction("outcome.innerText.match(/(\\d+) of/)?.[1] >= 35");
+            page.waitForFunction("() => outcome.innerText.match(/(\\d+) of/)?.[1] >= 35");
             page.screenshot(new Page.ScreenshotOptions().setPath(file));
         }
     }
