@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * packet to its receiver or connection: it cannot be decrypted anywhere else.
  *
  * <p>The salt identifies one process of the sender. Each salt has its own AES key, HMAC-SHA-256(key, salt). A nonce is
- * a counter plus eight bytes derived from the body; {@code docs/how-to/security.md} analyzes nonce reuse.
+ * a counter plus eight bytes derived from the body; {@code docs/reference/encryption.md} analyzes nonce reuse.
  */
 public final class Envelope {
     public static final int PLAINTEXT_OVERHEAD_BYTES = 7;

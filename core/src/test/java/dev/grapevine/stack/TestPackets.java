@@ -18,7 +18,7 @@ final class TestPackets {
         return new TypedMessage(message.type(), message);
     }
 
-    /** Returns what an encrypted packet for this member is bound to, as docs/how-to/security.md defines it. */
+    /** Returns what an encrypted packet for this member is bound to, as docs/reference/encryption.md defines it. */
     static long identity(Member member) {
         return (long) MemberHashes.nameTag(member) << 32 | Hash.mix(member.generation()) >>> 32;
     }

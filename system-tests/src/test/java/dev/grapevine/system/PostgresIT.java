@@ -154,7 +154,7 @@ class PostgresIT {
 
     @Test
     void theDocumentedTablesSufficeAndAMissingGrantIsNamed() throws Exception {
-        String page = Files.readString(Path.of("../docs/how-to/seed-providers.md"));
+        String page = Files.readString(Path.of("../docs/reference/seeds.md"));
         server.execute("CREATE USER app");
         Context node = new Context("app", "app", Address.loopback(1), Duration.ofSeconds(1), false);
         JdbcSeeds seeds = JdbcSeeds.of(server.database("app"));

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts outgoing UDP packets for their receivers and decrypts incoming ones, with replay protection and address
- * validation ({@code docs/how-to/security.md}).
+ * validation ({@code docs/reference/encryption.md}).
  *
  * <p>A packet for a member is bound to its name and generation and is accepted only once. To prevent amplification, an
  * unvalidated address gets at most three times the bytes it sent. Packets are buffered until a {@link Handshake}

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The rows of {@code docs/how-to/networking.md} on a real kernel, with network namespaces, nftables and HAProxy. On each,
+ * The cases of {@code docs/how-to/networking.md} on a real kernel, with network namespaces, nftables and HAProxy. On each,
  * every feature works within ten seconds, and {@code grapevine doctor} names what is degraded.
  */
 @Tag("alone")
