@@ -25,7 +25,7 @@ public enum Metric {
     CERTIFICATE_REMAINING(Type.TIME_GAUGE, "Time until this node's certificate expires; only with TLS"),
 
     // Membership
-    MEMBERS(Type.GAUGE, "Members that this node knows, itself included", "status"),
+    MEMBERS(Type.GAUGE, "Nodes that this node knows, itself included", "status"),
     MEMBER_CHANGES(Type.COUNTER, "Membership changes by kind: joined, suspected, refuted, failed and so on", "kind"),
     LOCAL_HEALTH(Type.GAUGE, "Lifeguard local health score; 0 is healthy"),
     SEED_POLLS(Type.TIMER, "Polls of the seed providers", "outcome"),
@@ -54,7 +54,7 @@ public enum Metric {
     STATE_KEYS(Type.GAUGE, "Keys of replicated state that this node holds"),
     STATE_TOMBSTONES(Type.GAUGE, "Tombstones of removed keys that this node has not collected yet"),
     STATE_USED_BYTES(Type.GAUGE, "Memory that collections and node state take"),
-    STATE_EXPIRED_BYTES(Type.GAUGE, "Memory that expired values take until they are removed for all members"),
+    STATE_EXPIRED_BYTES(Type.GAUGE, "Memory that expired values take until they are removed for all nodes"),
     STATE_LIMIT_BYTES(Type.GAUGE, "Memory that collections and node state may take"),
     STATE_COLLECTION_BYTES(
             Type.GAUGE,
@@ -69,8 +69,8 @@ public enum Metric {
     STATE_WRITE_QUEUE_BYTES(Type.GAUGE, "Memory of the writes that are not applied yet"),
     STATE_WRITE_WAIT(Type.TIMER, "Wait of each batch of writes that could not be acknowledged at once"),
     STATE_MAX_SEPARATION(
-            Type.TIME_GAUGE, "Time for which a member that returns now can have been apart, and still merge"),
-    STATE_LAG(Type.TIME_GAUGE, "Age of the oldest write of this node that some member may lack"),
+            Type.TIME_GAUGE, "Time for which a node that returns now can have been apart, and still merge"),
+    STATE_LAG(Type.TIME_GAUGE, "Age of the oldest write of this node that some node may lack"),
     STATE_STALENESS(Type.TIME_GAUGE, "Time since this node last knew that it had all the state that a peer had"),
     DISK_FSYNCS(Type.TIMER, "Fsyncs of the write-ahead log"),
     DISK_QUEUE_RECORDS(Type.GAUGE, "Changed records that wait to be written; only with a data directory"),
@@ -123,11 +123,11 @@ public enum Metric {
             "health"),
     SERVICE_REGISTRATIONS(Type.TIMER, "Registrations and updates of this node's services", "outcome"),
     CACHE_EVICTIONS_SENT(
-            Type.TIMER, "Evictions for the other members, until the topic has accepted them", "cache", "outcome"),
-    CACHE_EVICTIONS_RECEIVED(Type.COUNTER, "Keys evicted for other members", "cache"),
+            Type.TIMER, "Evictions for the other nodes, until the topic has accepted them", "cache", "outcome"),
+    CACHE_EVICTIONS_RECEIVED(Type.COUNTER, "Keys evicted for other nodes", "cache"),
     CACHE_CLEARS(
             Type.COUNTER,
-            "Times that a cache was cleared for another member, or because evictions may be lost",
+            "Times that a cache was cleared for another node, or because evictions may be lost",
             "cache"),
     LOCK_ACQUISITIONS(Type.TIMER, "Attempts to acquire a lock; `busy` if another held it", "group", "outcome"),
     LOCKS_LOST(Type.COUNTER, "Locks that this node lost while it held them", "group"),
@@ -142,7 +142,7 @@ public enum Metric {
             "outcome"),
     JOB_SINCE_FAILURE(
             Type.TIME_GAUGE,
-            "Time since the last final outcome of a job, on any member, that was not a success",
+            "Time since the last final outcome of a job, on any node, that was not a success",
             "name"),
     JOB_MISFIRES(Type.COUNTER, "Times that a job has skipped occurrences, by its misfire policy or in a pause", "name"),
     RATE_LIMIT_DECISIONS(

@@ -86,7 +86,7 @@ import picocli.CommandLine.ParameterException;
         footer = {
             "  # Spread a rumor among real nodes in this process",
             "  grapevine demo",
-            "  # List the members that a running node knows",
+            "  # List the nodes that a running node knows",
             "  grapevine members --addr 127.0.0.1",
             "  # Show a command's options and examples",
             "  grapevine agent --help"

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine tls}. */
 @Command(
         name = "tls",
-        description = "Make a CA and certificates for mutual TLS between members.",
+        description = "Make a CA and certificates for mutual TLS between nodes.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {TlsCommand.Ca.class, TlsCommand.Issue.class},
         footer = {
@@ -77,7 +77,7 @@ final class TlsCommand {
 
     @Command(
             name = "ca",
-            description = "Make a CA: ca.pem for all members, and ca.key for none of them.",
+            description = "Make a CA: ca.pem for all nodes, and ca.key for none of them.",
             footer = "  grapevine tls ca --dir pki")
     static final class Ca extends Step {
         Ca() {
@@ -93,7 +93,7 @@ final class TlsCommand {
 
     @Command(
             name = "issue",
-            description = "Make or renew the certificate of a member or an operator: NAME.pem and NAME.key.",
+            description = "Make or renew the certificate of a node or an operator: NAME.pem and NAME.key.",
             footer = "  grapevine tls issue orders-1 --dir pki --san spiffe://example.org/orders")
     static final class Issue extends Step {
         @Parameters(paramLabel = "NAME", description = "Its common name and first subject alternative name.")

@@ -13,7 +13,7 @@ final class DemoPicture {
         try (RunningInspector demo = RunningInspector.demo();
                 Chromium browser = new Chromium()) {
             Page page = browser.page();
-            page.setViewportSize(1300, 850);
+            page.setViewportSize(1300, 890);
             page.navigate(demo.address);
             browser.awaitText("#outcome", "know each other");
             page.click("#rumor");

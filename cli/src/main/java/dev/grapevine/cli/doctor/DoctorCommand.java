@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine doctor}. */
 @Command(
         name = "doctor",
-        description = "Check the network and the settings between this host, a member and its peers.",
+        description = "Check the network and the settings between this host, a node and its peers.",
         exitCodeList = {"0:no check found a problem", "1:a check is degraded or failed", "2:usage error"},
         footer = {
             "  grapevine doctor 10.0.0.5",
@@ -41,7 +41,7 @@ public final class DoctorCommand extends ReportingCommand {
     private static final int RESOLVE_SECONDS = 10;
     private static final int MAX_ADDRESSES = 4; // each silent one takes three seconds
 
-    @Parameters(paramLabel = "HOST[:PORT]", description = "The member's gossip address (default port: 7946).")
+    @Parameters(paramLabel = "HOST[:PORT]", description = "The node's gossip address (default port: 7946).")
     private String target = "";
 
     @Option(
@@ -54,13 +54,13 @@ public final class DoctorCommand extends ReportingCommand {
     @Option(
             names = "--peers",
             paramLabel = "N",
-            description = "The most peers that the member checks, doubtful ones first (default: ${DEFAULT-VALUE}).")
+            description = "The most peers that the node checks, doubtful ones first (default: ${DEFAULT-VALUE}).")
     private int maxPeers = 100;
 
     @Option(
             names = "--port",
             paramLabel = "PORT",
-            description = "The local port that the member tries to reach (default: any free one).")
+            description = "The local port that the node tries to reach (default: any free one).")
     private int port;
 
     @Mixin

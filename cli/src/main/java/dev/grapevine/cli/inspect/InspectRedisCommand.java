@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         name = "redis",
         description = {
             "Inspect a running Redis or Valkey cluster: its nodes, their slots and their membership views.",
-            "Uses client commands that change no data. With --join it also joins the cluster bus as a member"
+            "Uses client commands that change no data. With --join it also joins the cluster bus as a node"
                     + " without data and shows each step of a failover. On exit it sends CLUSTER FORGET to all nodes."
         },
         footer = {

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "serf",
         description =
-                "Inspect a Serf cluster or a Consul gossip pool without joining it: its members and their membership views.",
+                "Inspect a Serf cluster or a Consul gossip pool without joining it: its nodes and their membership views.",
         footer = {
             "  # Every two seconds until Ctrl-C",
             "  grapevine inspect serf 10.0.0.5",
@@ -38,7 +38,7 @@ public final class InspectSerfCommand extends ReportingCommand {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST[:PORT]",
-            description = "Any member, with its gossip port (not the RPC port); for Consul, 8301.")
+            description = "Any node, with its gossip port (not the RPC port); for Consul, 8301.")
     private String node = "";
 
     @Option(

@@ -12,12 +12,12 @@ import picocli.CommandLine.Option;
 /** {@code grapevine health}. */
 @Command(
         name = "health",
-        description = "Show what is wrong with a member, since when, and the command that helps.",
+        description = "Show what is wrong with a node, since when, and the command that helps.",
         exitCodeList = {"0:healthy", "1:not healthy, or no answer", "2:usage error"},
         footer = {"  grapevine health --addr 10.0.0.5:7946", "  grapevine health --all --json"})
 public final class HealthCommand extends ManagementCommand {
 
-    @Option(names = "--all", description = "Ask all members, through this one.")
+    @Option(names = "--all", description = "Ask all nodes, through this one.")
     private boolean all;
 
     @Override

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine keyring}. */
 @Command(
         name = "keyring",
-        description = "Rotate the encryption key of all members without downtime.",
+        description = "Rotate the encryption key of all nodes without downtime.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             KeyringCommand.ListKeys.class,
@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
 public final class KeyringCommand {
     @Command(
             name = "list",
-            description = "Show the fingerprints of the keys, and how many members have each.",
+            description = "Show the fingerprints of the keys, and how many nodes have each.",
             modelTransformer = Output.WithoutReport.class,
             footer = {"  grapevine keyring list --addr 10.0.0.5:7946"})
     static final class ListKeys extends ManagementCommand {
@@ -95,7 +95,7 @@ public final class KeyringCommand {
 
     @Command(
             name = "install",
-            description = "Add a key with which all members can decrypt.",
+            description = "Add a key with which all nodes can decrypt.",
             footer = {"  grapevine keyring install new.key"})
     static final class Install extends Step {
         @Override

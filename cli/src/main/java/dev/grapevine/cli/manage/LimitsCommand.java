@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 /** {@code grapevine limits}. */
 @Command(
         name = "limits",
-        description = "Show the rate limiters, and what each member has allowed and denied.",
+        description = "Show the rate limiters, and what each node has allowed and denied.",
         footer = {"  grapevine limits --addr 10.0.0.5:7946", "  grapevine limits logins --json"})
 public final class LimitsCommand extends CoordinationCommand {
     LimitsCommand() {

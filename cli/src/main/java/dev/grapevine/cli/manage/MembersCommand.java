@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 /** {@code grapevine members}. */
 @Command(
         name = "members",
-        description = "List the members that a running node knows.",
+        description = "List the nodes that a running node knows.",
         footer = {
             "  grapevine members --addr 10.0.0.5:7946",
             "  grapevine members --addr orders-0 --cluster shop --key-file shop.key --json"

@@ -12,7 +12,7 @@ final class SelectionOptions {
     @Parameters(
             index = "0",
             paramLabel = "COLLECTION",
-            description = "A map, set or counter, or a member for its node state.")
+            description = "A map, set or counter, or a node for its node state.")
     private String collection = "";
 
     @Parameters(index = "1..*", paramLabel = "KEY", description = "Keys, or elements of a set.")

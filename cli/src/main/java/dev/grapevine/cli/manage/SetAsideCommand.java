@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine state set-aside}. Without a subcommand it lists what the member holds. */
 @Command(
         name = "set-aside",
-        description = "List, export, import or discard the state that a member has set aside.",
+        description = "List, export, import or discard the state that a node has set aside.",
         subcommands = {SetAsideCommand.Export.class, SetAsideCommand.Import.class, SetAsideCommand.Discard.class},
         footer = "  grapevine state set-aside --addr 10.0.0.5:7946")
 final class SetAsideCommand extends ManagementCommand {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 /** {@code grapevine state delete}. */
 @Command(
         name = "delete",
-        description = "Delete entries on all members.",
+        description = "Delete entries on all nodes.",
         footer = {"  grapevine state delete config mode", "  grapevine state delete sessions --prefix guest/ --dry-run"
         })
 final class StateDeleteCommand extends WriteCommand {

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine state import}. */
 @Command(
         name = "import",
-        description = "Write the entries of an export on all members. Bad input changes nothing.",
+        description = "Write the entries of an export on all nodes. Bad input changes nothing.",
         footer = {"  grapevine state import state.txt --dry-run", "  grapevine state import state.txt --keep-existing"})
 final class StateImportCommand extends UploadingCommand {
     @Parameters(paramLabel = "FILE", description = "An export, or - for the standard input.")

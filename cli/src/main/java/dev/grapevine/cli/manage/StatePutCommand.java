@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine state put}. */
 @Command(
         name = "put",
-        description = "Write a value of a map, add an element to a set, or set a counter, on all members.",
+        description = "Write a value of a map, add an element to a set, or set a counter, on all nodes.",
         footer = {"  grapevine state put config mode blue", "  grapevine state put admins alice --type set --ttl 1h"})
 final class StatePutCommand extends UploadingCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "A map, set or counter.")

@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine state quota}. */
 @Command(
         name = "quota",
-        description = "Set a collection's quota on all live members, until each restarts.",
+        description = "Set a collection's quota on all live nodes, until each restarts.",
         footer = {"  grapevine state quota sessions 64MiB"})
 final class StateQuotaCommand extends WriteCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "A map, set or counter.")

@@ -14,10 +14,10 @@ import picocli.CommandLine.Option;
 /** {@code grapevine state verify}. */
 @Command(
         name = "verify",
-        description = "Have all members compare their replicas now. One that differs from the majority repairs itself.",
+        description = "Have all nodes compare their replicas now. One that differs from the majority repairs itself.",
         exitCodeList = {
             "0:all replicas agree",
-            "1:a difference was found, or a member was not verified",
+            "1:a difference was found, or a node was not verified",
             "2:usage error"
         },
         footer = {"  grapevine state verify --addr 10.0.0.5:7946"})
@@ -25,7 +25,7 @@ final class StateVerifyCommand extends ManagementCommand {
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
-            description = "How long to wait for the members, such as 5m (default: 1m).")
+            description = "How long to wait for the nodes, such as 5m (default: 1m).")
     private Duration timeout = Duration.ofMinutes(1);
 
     @Override

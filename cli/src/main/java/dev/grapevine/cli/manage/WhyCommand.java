@@ -11,11 +11,11 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine why}. */
 @Command(
         name = "why",
-        description = "Show the evidence for a member's status: who reported it alive, suspect or failed, and why.",
+        description = "Show the evidence for a node's status: who reported it alive, suspect or failed, and why.",
         footer = {"  grapevine why orders-2 --addr 10.0.0.5:7946"})
 public final class WhyCommand extends ManagementCommand {
 
-    @Parameters(paramLabel = "MEMBER", description = "The member's name.")
+    @Parameters(paramLabel = "MEMBER", description = "The node's name.")
     private String member = "";
 
     @Override

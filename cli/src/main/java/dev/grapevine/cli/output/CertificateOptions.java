@@ -17,7 +17,7 @@ public final class CertificateOptions {
     @Option(
             names = "--tls-ca",
             paramLabel = "FILE",
-            description = "The members' CAs in PEM, for mutual TLS (default: the variable GRAPEVINE_TLS_CA).")
+            description = "The nodes' CAs in PEM, for mutual TLS (default: the variable GRAPEVINE_TLS_CA).")
     private @Nullable Path ca;
 
     @Option(
