@@ -398,13 +398,13 @@ public interface Grapevine extends AutoCloseable {
 
         /**
          * The threshold of the phi accrual failure detector (Hayashibara et al., 2004), typically 8. That detector adapts
-         * the time until a suspicion to the delays that it has seen from each member, in proportion to the threshold. By
-         * default it is off, and a member has half a probe interval to respond. It must be positive.
+         * the time until a suspicion to the delays that it has seen from each node, in proportion to the threshold. By
+         * default it is off, and a node has half a probe interval to respond. It must be positive.
          */
         Builder phiAccrual(double threshold);
 
         /**
-         * How long a member stays failed before it is reaped. It then counts as having left, and its node state and
+         * How long a node stays failed before it is reaped. It then counts as having left, and its node state and
          * services are deleted. The shortest setting in the cluster applies. It must be positive and at most ten years.
          * The default is {@code 72h}.
          */
@@ -412,7 +412,7 @@ public interface Grapevine extends AutoCloseable {
 
         /**
          * Keeps a partial view (HyParView) instead of the full member list, for very large clusters. All nodes of the
-         * cluster must use it. Rumors, topics and aggregates still reach every member; features that need the full member
+         * cluster must use it. Rumors, topics and aggregates still reach every node; features that need the full member
          * list are rejected.
          */
         Builder partialView();
@@ -425,7 +425,7 @@ public interface Grapevine extends AutoCloseable {
         Builder bind(String address);
 
         /**
-         * The address at which other members reach this one, if it differs from the bound address. It is an IP address, an
+         * The address at which other nodes reach this one, if it differs from the bound address. It is an IP address, an
          * interface such as {@code eth0}, or a host name, which is resolved again and again; without a port, the bound one
          * applies. By default a node on a wildcard advertises the address that reaches its seeds, and then the one that a
          * peer observes.
@@ -444,7 +444,7 @@ public interface Grapevine extends AutoCloseable {
         Builder maxPacketBytes(int bytes);
 
         /**
-         * The members to join through, as {@code host:port} or {@code [v6]:port}. Without a port, this node's own applies.
+         * The nodes to join through, as {@code host:port} or {@code [v6]:port}. Without a port, this node's own applies.
          * A host name stands for all its addresses. The node resolves it again and retries indefinitely.
          *
          * <p>Each call adds to the earlier ones, and one string may hold several, separated by commas.
@@ -461,16 +461,16 @@ public interface Grapevine extends AutoCloseable {
         Builder seedProvider(SeedProvider provider);
 
         /**
-         * Sets the arbiter of this node's exclusive rings, the same on every member; there is none by default. With one,
-         * a ring needs no majority, runs with any number of members, and keeps its fencing tokens growing across a full
-         * stop. In return it needs the arbiter to admit or drop a member, and after its {@linkplain
+         * Sets the arbiter of this node's exclusive rings, the same on every node; there is none by default. With one,
+         * a ring needs no majority, runs with any number of nodes, and keeps its fencing tokens growing across a full
+         * stop. In return it needs the arbiter to admit or drop a node, and after its {@linkplain
          * RingOptions#withGracePeriod grace period}.
          */
         Builder arbiter(Arbiter arbiter);
 
         /**
-         * Keeps these {@linkplain LwwMap LWW maps} in a store, so that they survive a stop of all members without data
-         * directories. Give it to every member that uses them. Writes reach the store in the background, and {@link
+         * Keeps these {@linkplain LwwMap LWW maps} in a store, so that they survive a stop of all nodes without data
+         * directories. Give it to every node that uses them. Writes reach the store in the background, and {@link
          * ReplicatedState#flush} waits for that. The initial sync includes the maps: from the store, or from a peer while the
          * store is down.
          *
@@ -491,7 +491,7 @@ public interface Grapevine extends AutoCloseable {
         Builder coldStartTimeout(Duration timeout);
 
         /**
-         * This node's tags, which all members see. Together they may take 512 bytes.
+         * This node's tags, which all nodes see. Together they may take 512 bytes.
          *
          * <p>No key may be empty, and the tag {@code weight} must be a valid {@link Ring} weight.
          */
@@ -501,7 +501,7 @@ public interface Grapevine extends AutoCloseable {
         Builder encryptionKey(byte[] key);
 
         /**
-         * The key that encrypts all traffic with AES-256-GCM, the same on all members. It is 32 bytes in Base64, as
+         * The key that encrypts all traffic with AES-256-GCM, the same on all nodes. It is 32 bytes in Base64, as
          * {@code grapevine keygen} prints them, or 64 hexadecimal digits. Up to seven further keys may follow after
          * commas; they only decrypt.
          *
@@ -510,7 +510,7 @@ public interface Grapevine extends AutoCloseable {
         Builder encryptionKey(String text);
 
         /**
-         * Uses mutual TLS 1.3 between members, in place of an encryption key. Each member needs a certificate that is valid for
+         * Uses mutual TLS 1.3 between nodes, in place of an encryption key. Each node needs a certificate that is valid for
          * both clients and servers, and TCP to the others. {@link #start} throws {@link IllegalArgumentException} if there is no
          * certificate. A node whose certificate is invalid starts, says so in its health, and waits for a new one.
          */
@@ -544,7 +544,7 @@ public interface Grapevine extends AutoCloseable {
         Builder fsyncInterval(Duration interval);
 
         /**
-         * How long a graceful leave waits for other members to confirm this node's acknowledged writes. A limit on the
+         * How long a graceful leave waits for other nodes to confirm this node's acknowledged writes. A limit on the
          * bandwidth of state replication slows that down. It must be positive. The default is {@code 20s}.
          *
          * <p>It applies to {@link Grapevine#leave} and {@link Grapevine#close}.
@@ -597,7 +597,7 @@ public interface Grapevine extends AutoCloseable {
         Builder stateBytesPerSecond(long bytes);
 
         /**
-         * For how long members may be apart, cut off or stopped, and still merge their replicated state exactly. One that
+         * For how long nodes may be apart, cut off or stopped, and still merge their replicated state exactly. One that
          * returns later sets its state aside. Deletes are remembered for this long, at 16 bytes each. It must be from
          * 10 s to ten years. The default is {@code 96h}.
          */

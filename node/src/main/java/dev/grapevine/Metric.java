@@ -126,9 +126,7 @@ public enum Metric {
             Type.TIMER, "Evictions for the other nodes, until the topic has accepted them", "cache", "outcome"),
     CACHE_EVICTIONS_RECEIVED(Type.COUNTER, "Keys evicted for other nodes", "cache"),
     CACHE_CLEARS(
-            Type.COUNTER,
-            "Times that a cache was cleared for another node, or because evictions may be lost",
-            "cache"),
+            Type.COUNTER, "Times that a cache was cleared for another node, or because evictions may be lost", "cache"),
     LOCK_ACQUISITIONS(Type.TIMER, "Attempts to acquire a lock; `busy` if another held it", "group", "outcome"),
     LOCKS_LOST(Type.COUNTER, "Locks that this node lost while it held them", "group"),
     LOCK_WORK_FAILURES(
@@ -141,9 +139,7 @@ public enum Metric {
             "name",
             "outcome"),
     JOB_SINCE_FAILURE(
-            Type.TIME_GAUGE,
-            "Time since the last final outcome of a job, on any node, that was not a success",
-            "name"),
+            Type.TIME_GAUGE, "Time since the last final outcome of a job, on any node, that was not a success", "name"),
     JOB_MISFIRES(Type.COUNTER, "Times that a job has skipped occurrences, by its misfire policy or in a pause", "name"),
     RATE_LIMIT_DECISIONS(
             Type.COUNTER,

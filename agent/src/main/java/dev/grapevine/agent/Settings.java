@@ -38,8 +38,8 @@ public final class Settings {
             name = ""            # unique in the cluster; defaults to the host name
             datacenter = dc1     # reported to Consul clients
             tls {
-              ca = ""                    # a PEM file with the CAs of the members, for mutual TLS in place of a key
-              certificate = ""           # a PEM file with this member's certificate and its chain
+              ca = ""                    # a PEM file with the CAs of the nodes, for mutual TLS in place of a key
+              certificate = ""           # a PEM file with this node's certificate and its chain
               private-key = ""           # a PEM file with its key
             }
             http {
@@ -56,14 +56,14 @@ public final class Settings {
             dns {
               address = "127.0.0.1:8600" # as Consul's; empty for none
               ttl = 0s                   # how long clients may cache an answer
-              only-passing = false       # omit instances whose health is a warning
+              only-passing = false       # omit service instances whose health is a warning
               prefer-zone = false        # answer with this agent's zone (tags.zone), or else the nearest
             }
             log {
               level = info               # error, warn, info or debug
               format = text              # or json: one object per line
             }
-            keep-health-when-isolated = false # while no member is reachable, serve the last known health
+            keep-health-when-isolated = false # while no node is reachable, serve the last known health
             max-stale = 15s      # how long state may lag before reads without ?stale, and DNS, fail
             checks.scripts = false       # let health checks run programs
             checks.min-deregister-after = 1m # a shorter DeregisterCriticalServiceAfter is raised to this

@@ -1,12 +1,12 @@
 package dev.grapevine.docs;
 
-import org.commonmark.node.Text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.commonmark.node.Text;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,7 +45,8 @@ class GlossaryTest {
                         .filter(page -> page.path().toString().matches("README.md|(docs|deploy|examples)/.*"))
                         .filter(page -> !page.path().endsWith("findings.md"))
                         .flatMap(page -> page.all(Text.class)
-                                .filter(text -> otherWord.matcher(text.getLiteral()).find())
+                                .filter(text ->
+                                        otherWord.matcher(text.getLiteral()).find())
                                 .map(text -> page.path() + ":" + Page.lineOf(text))))
                 .isEmpty();
     }

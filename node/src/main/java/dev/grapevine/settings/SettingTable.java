@@ -63,14 +63,14 @@ public final class SettingTable {
 
     public static final Setting<String> ADVERTISE =
             row(Setting.<String>of("advertise", TEXT, null, """
-            The address at which other members reach this one, if it differs from the bound address. It is an IP address, \
+            The address at which other nodes reach this one, if it differs from the bound address. It is an IP address, \
             an interface such as `eth0`, or a host name, which is resolved again and again; without a port, the bound one \
             applies. By default a node on a wildcard advertises the address that reaches its seeds, and then the one that \
             a peer observes.""").parsedBy(SettingTable::checkAdvertise));
 
     public static final Setting<List<String>> SEEDS =
             row(Setting.of("seeds", LIST, List.<String>of(), """
-            The members to join through, as `host:port` or `[v6]:port`. Without a port, this node's own applies. A host \
+            The nodes to join through, as `host:port` or `[v6]:port`. Without a port, this node's own applies. A host \
             name stands for all its addresses. The node resolves it again and retries indefinitely.""").parsedBy(seeds -> seeds.forEach(SeedParser::parse)));
 
     public static final Setting<Duration> COLD_START_TIMEOUT =
@@ -82,7 +82,7 @@ public final class SettingTable {
 
     public static final Setting<Map<String, String>> TAGS =
             row(Setting.of("tags", MAP, Map.<String, String>of(), """
-            This node's tags, which all members see. Together they may take 512 bytes.""").parsedBy(Arguments::tags));
+            This node's tags, which all nodes see. Together they may take 512 bytes.""").parsedBy(Arguments::tags));
 
     public static final Setting<Profile> PROFILE = row(Setting.of("profile", CHOICE, Profile.LAN, """
             The kind of network, which selects the timeouts."""));
@@ -98,17 +98,17 @@ public final class SettingTable {
     public static final Setting<Double> PHI_ACCRUAL =
             row(Setting.<Double>of("phi-accrual", NUMBER, null, """
             The threshold of the phi accrual failure detector (Hayashibara et al., 2004), typically 8. That detector adapts \
-            the time until a suspicion to the delays that it has seen from each member, in proportion to the threshold. By \
-            default it is off, and a member has half a probe interval to respond.""").within("positive", phi -> phi > 0));
+            the time until a suspicion to the delays that it has seen from each node, in proportion to the threshold. By \
+            default it is off, and a node has half a probe interval to respond.""").within("positive", phi -> phi > 0));
 
     public static final Setting<Duration> REAP_FAILED_AFTER =
             row(interval("reap-failed-after", Duration.ofDays(3), """
-            How long a member stays failed before it is reaped. It then counts as having left, and its node state and \
+            How long a node stays failed before it is reaped. It then counts as having left, and its node state and \
             services are deleted. The shortest setting in the cluster applies."""));
 
     public static final Setting<Boolean> PARTIAL_VIEW = row(flag("partial-view", """
             Keeps a partial view (HyParView) instead of the full member list, for very large clusters. All nodes of the \
-            cluster must use it. Rumors, topics and aggregates still reach every member; features that need the full \
+            cluster must use it. Rumors, topics and aggregates still reach every node; features that need the full \
             member list are rejected."""));
 
     public static final Setting<GossipMode> GOSSIP_MODE =
@@ -135,7 +135,7 @@ public final class SettingTable {
 
     public static final Setting<String> ENCRYPTION_KEY =
             row(Setting.<String>of("encryption-key", TEXT, null, """
-            The key that encrypts all traffic with AES-256-GCM, the same on all members. It is 32 bytes in Base64, as \
+            The key that encrypts all traffic with AES-256-GCM, the same on all nodes. It is 32 bytes in Base64, as \
             `grapevine keygen` prints them, or 64 hexadecimal digits. Up to seven further keys may follow after commas; \
             they only decrypt.""").parsedBy(SettingTable::parseKeys));
 
@@ -161,7 +161,7 @@ public final class SettingTable {
 
     public static final Setting<String> TLS_MEMBER_NAME =
             row(Setting.<String>of("tls.member-name", TEXT, null, """
-            A pattern that ties each member's name to its certificate, such as `{name}.example.org`.""").parsedBy(Admission::checkedNameRule));
+            A pattern that ties each node's name to its certificate, such as `{name}.example.org`.""").parsedBy(Admission::checkedNameRule));
 
     public static final Setting<Duration> TLS_CA_OVERLAP =
             row(Setting.<Duration>of("tls.ca-overlap", DURATION, null, """
@@ -180,7 +180,7 @@ public final class SettingTable {
                     .within("from zero to ten years", time -> !time.isNegative() && time.compareTo(MAX_INTERVAL) <= 0));
 
     public static final Setting<Duration> DRAIN_TIMEOUT = row(timeout("drain-timeout", Duration.ofSeconds(20), """
-            How long a graceful leave waits for other members to confirm this node's acknowledged writes. A limit on the \
+            How long a graceful leave waits for other nodes to confirm this node's acknowledged writes. A limit on the \
             bandwidth of state replication slows that down."""));
 
     public static final Setting<Long> HEAP_BYTES = row(atLeast("heap-bytes", 1, """
@@ -201,7 +201,7 @@ public final class SettingTable {
 
     public static final Setting<Duration> MAX_SEPARATION =
             row(Setting.of("max-separation", DURATION, Duration.ofNanos(StateSettings.DEFAULT_SEPARATION_NANOS), """
-            For how long members may be apart, cut off or stopped, and still merge their replicated state exactly. One that \
+            For how long nodes may be apart, cut off or stopped, and still merge their replicated state exactly. One that \
             returns later sets its state aside. Deletes are remembered for this long, at 16 bytes each.""")
                     .within(
                             "from 10 s to ten years",

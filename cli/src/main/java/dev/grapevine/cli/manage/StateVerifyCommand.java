@@ -15,10 +15,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "verify",
         description = "Have all nodes compare their replicas now. One that differs from the majority repairs itself.",
-        exitCodeList = {
-            "0:all replicas agree",
-            "1:a difference was found, or a node was not verified",
-            "2:usage error"
+        exitCodeList = {"0:all replicas agree", "1:a difference was found, or a node was not verified", "2:usage error"
         },
         footer = {"  grapevine state verify --addr 10.0.0.5:7946"})
 final class StateVerifyCommand extends ManagementCommand {

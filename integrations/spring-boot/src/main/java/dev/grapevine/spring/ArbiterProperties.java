@@ -19,7 +19,7 @@ record ArbiterProperties(
      *
      * @param enabled whether Leases are the arbiter; defaults to true if another of these properties is set, or if all
      *     seeds come from the Kubernetes seed provider and there is no other arbiter
-     * @param scope sets this cluster apart from others of its name in the namespace; must be the same on all members and
+     * @param scope sets this cluster apart from others of its name in the namespace; must be the same on all nodes and
      *     never change. Defaults to the seed provider's label selector
      * @param namespace the Leases' namespace; defaults to the seed provider's, or else this pod's
      */

@@ -9,7 +9,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The backing store of replicated state: a bean of that type, or else the application's database, which needs the module
  * {@code grapevine-seeds}.
  *
- * @param maps the LWW maps that are kept in the store, so that they survive a stop of all members
+ * @param maps the LWW maps that are kept in the store, so that they survive a stop of all nodes
  * @param jdbc keeps the maps in a table of the application's database
  */
 @ConfigurationProperties(BackingStoreProperties.PREFIX)

@@ -7,8 +7,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The {@code grapevine.cache.*} configuration properties.
  *
- * @param enabled whether evictions and updates of Caffeine caches reach all members
- * @param local names of the caches whose evictions stay on this instance
+ * @param enabled whether evictions and updates of Caffeine caches reach all nodes
+ * @param local names of the caches whose evictions stay on this node
  */
 @ConfigurationProperties("grapevine.cache")
 record GrapevineCacheProperties(

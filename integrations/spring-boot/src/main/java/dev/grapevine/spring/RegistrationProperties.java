@@ -12,11 +12,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param address host that clients connect to. Defaults to server.address, or else the node's advertised address
  * @param port port that clients connect to. Defaults to that of the web server
  * @param secure whether clients use HTTPS. Defaults to whether server.ssl is configured
- * @param metadata metadata of this instance; Spring Cloud LoadBalancer reads zone, weight and hint
+ * @param metadata metadata of this service instance; Spring Cloud LoadBalancer reads zone, weight and hint
  * @param healthCheckInterval how often the application reads its readiness health group and asks its own web server, and is
  *     unhealthy for clients while the one is down or out of service, or the other does not answer; 0 turns this off
  * @param healthCheckTimeout how long each of the two may take to answer before it counts as down
- * @param deregistrationDelay how long the web server keeps accepting requests at shutdown after all members have
+ * @param deregistrationDelay how long the web server keeps accepting requests at shutdown after all nodes have
  *     the deregistration
  */
 @ConfigurationProperties("grapevine.registration")

@@ -4,9 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 
 /**
- * Mutual TLS between members; see {@link dev.grapevine.TlsOptions}.
+ * Mutual TLS between nodes; see {@link dev.grapevine.TlsOptions}.
  *
- * @param bundle name of the SSL bundle with this member's certificate and the trusted CAs
+ * @param bundle name of the SSL bundle with this node's certificate and the trusted CAs
  */
 @ConfigurationProperties("grapevine.tls")
 public record TlsProperties(@Nullable String bundle) {}
