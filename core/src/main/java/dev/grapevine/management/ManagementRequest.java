@@ -19,6 +19,11 @@ public sealed interface ManagementRequest<R extends Record> {
     /** @param member the only one to list, with all its evidence; empty for all */
     record Overview(String member) implements ManagementRequest<OverviewReport> {}
 
+    /** @param member whose measurements to report; empty for the one that is asked */
+    record History(String member) implements ManagementRequest<HistoryReport> {}
+
+    record Writable() implements ManagementRequest<WritableReport> {}
+
     record Why(String member) implements ManagementRequest<WhyReport> {}
 
     /** @param key whose owner to report; empty for none */

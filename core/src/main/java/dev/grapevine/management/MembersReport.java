@@ -15,6 +15,7 @@ public record MembersReport(String node, List<MemberInfo> members, String next) 
      * @param checks its node checks
      * @param evidence the latest for its status; empty if it is alive
      * @param successor the member that has replaced it after it failed; empty for none
+     * @param suspectedBy those whose own probes it has not answered, as far as this is known; empty unless it is suspect or has failed
      */
     public record MemberInfo(
             String name,
@@ -23,5 +24,5 @@ public record MembersReport(String node, List<MemberInfo> members, String next) 
             Map<String, String> tags,
             List<CheckInfo> checks,
             String evidence,
-            String successor) {}
+            String successor, List<String> suspectedBy) {}
 }

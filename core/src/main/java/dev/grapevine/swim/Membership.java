@@ -432,6 +432,11 @@ public final class Membership {
         return memberUpdates.version();
     }
 
+    /** Returns the same object until another probe is answered. */
+    public ProbeTotals probeTotals() {
+        return prober.totals();
+    }
+
     /** Returns Lifeguard's local health score; 0 is healthy. */
     public int localHealth() {
         return context.health.score();

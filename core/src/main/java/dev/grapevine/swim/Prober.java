@@ -101,6 +101,7 @@ final class Prober {
     private final Map<Integer, Relay> relays = new LinkedHashMap<>();
     private int sequence;
     private @Nullable String provenRelay;
+    private ProbeTotals totals = ProbeTotals.NONE;
 
     Prober(MembershipContext context, SuspicionTracker suspicions, MemberUpdates memberUpdates) {
         this.memberUpdates = memberUpdates;
@@ -186,6 +187,10 @@ final class Prober {
         boolean bulk = probe.purpose == Purpose.BULK_RECONNECT || probe.purpose == Purpose.CHECK_CLAIM;
         probe.digest = bulk ? 0 : context.digest();
         return new Message.Ping(probe.sequence, MemberHashes.identityTag(probe.target), probe.digest);
+    }
+
+    ProbeTotals totals() {
+        return totals;
     }
 
     private RttEstimator rtt(@Nullable Member member) {
@@ -420,6 +425,7 @@ final class Prober {
         if (isDirect && !wasPaused) {
             long rttNanos = context.nowNanos - context.handshakes.sentNanos(probe.target.address(), probe.startedNanos);
             rtt(state.member).addSample(rttNanos);
+            totals = totals.plus(rttNanos);
             state.rttMicros = RttEstimator.smooth(state.rttMicros, rttNanos);
             context.effects.add(new Membership.Effect.RttMeasured(state.member, rttNanos));
         }

@@ -977,9 +977,9 @@ class AgentIT {
             page.click("nav a:text-is('Network')");
             page.fill("#message input", "hello");
             page.click("#message button");
-            browser.awaitText("#delivery", "2 of 2 members");
+            browser.awaitText("#delivery", "2 of 2 nodes");
             browser.awaitText("#map-part", "From a");
-            assertThat(browser.sections()).contains("map-part", "traffic-part", "message-part");
+            assertThat(browser.sections()).contains("map-part", "message-part");
             page.goBack();
 
             page.focus("#members a:text-is('b')");
@@ -989,7 +989,7 @@ class AgentIT {
                     .as("the focus survives an update of the row")
                     .isEqualTo("b");
             browser.awaitText("#events", "b failed");
-            browser.awaitText("#error", "No member has responded");
+            browser.awaitText("#error", "No node has responded");
             browser.awaitText("#services", "0 of 1");
 
             page.fill("#search", "none");

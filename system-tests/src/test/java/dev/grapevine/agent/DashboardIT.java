@@ -107,7 +107,7 @@ class DashboardIT {
             assertThat(page.locator("#keys a").allInnerTexts()).containsExactly("db", "web/");
 
             page.click("nav a:text-is('Network')");
-            browser.awaitText("#views-hint", "sees every member as alive");
+            browser.awaitText("#views-hint", "sees every node as alive");
             page.fill("#message input", "hello");
             page.press("#message input", "Enter");
             browser.awaitText("#delivery", "token");

@@ -59,7 +59,7 @@ class InspectorDashboardIT {
             try (RunningInspector inspector = new RunningInspector("redis", first, "--report", report.toString())) {
                 browser.page().navigate(inspector.address + "/");
                 browser.awaitText("#members", "slots=5000-9999");
-                browser.awaitText("#views-hint", "All 3 responding members");
+                browser.awaitText("#views-hint", "All 3 responding nodes");
                 servers.kill(masters.get(1));
                 browser.awaitText("#events", victim + " failed");
                 browser.awaitText("#views", "failed");

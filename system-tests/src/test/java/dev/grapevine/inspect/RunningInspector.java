@@ -23,13 +23,13 @@ public final class RunningInspector implements AutoCloseable {
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Thread thread;
-    final String address;
+    public final String address;
 
     public RunningInspector(String... arguments) throws InterruptedException {
         this(commandLine("inspect", arguments, "--interval=200ms", "--json"), false);
     }
 
-    static RunningInspector ui(String... arguments) {
+    public static RunningInspector ui(String... arguments) {
         return new RunningInspector(commandLine("ui", arguments), true);
     }
 

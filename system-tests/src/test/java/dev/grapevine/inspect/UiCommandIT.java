@@ -81,19 +81,19 @@ class UiCommandIT {
             page.press(".lookup input", "Enter");
             browser.awaitText(".owner", "owns report with the fencing token");
             page.click("nav a:text-is('Overview')");
-            browser.awaitText("#reasons-part", "3 members report no problem");
+            browser.awaitText("#reasons-part", "3 nodes report no problem");
             assertThat(a.members()).hasSize(3);
 
             a.kill();
             b.kill();
-            browser.awaitText("#title", "orders-c");
+            browser.awaitText("#source", "orders-c");
             browser.awaitText("#services", "1 of 3");
             Grapevine d = pod("orders-d");
             Grapevine e = pod("orders-e");
             browser.awaitText("#summary", "3 alive, 2 replaced");
             browser.awaitText("#services", "3 of 3");
             browser.awaitText("#problems-part", "all checks are passing");
-            browser.awaitText("#health", "Ring unavailable"); // a ring needs proof that its voters are gone
+            browser.awaitText("#health", "Ring jobs stopped"); // a ring needs proof that its voters are gone
             browser.awaitText(".reason:has-text('RING_UNAVAILABLE') .command", "grapevine ");
             page.click("#services a");
             browser.awaitText("#replaced", "orders-a, orders-b");

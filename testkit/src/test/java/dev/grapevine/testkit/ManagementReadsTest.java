@@ -51,6 +51,40 @@ class ManagementReadsTest {
         return node.ring("jobs", RingOptions.exclusive(3));
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aNodeKeepsItsLastTenMinutesAndShowsNoProbeTimeWhileNoneIsAnswered(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        cluster.runFor(ofSeconds(620));
+        var cut = cluster.partition(1);
+        cluster.runFor(ofSeconds(30));
+        cut.heal();
+        cluster.runFor(ofSeconds(30));
+
+        var samples = ask(cluster.node(0), new ManagementRequest.History("node-1")).samples();
+
+        assertThat(samples.getLast().epochMillis() - samples.getFirst().epochMillis()).isBetween(590_000L, 600_000L);
+        assertThat(samples.subList(0, 100)).allSatisfy(sample -> {
+            assertThat(sample.stalenessMillis()).isLessThan(5_000);
+            assertThat(sample.probeMicros()).isBetween(1L, 100_000L);
+            assertThat(sample.sentBytesPerSecond()).isBetween(1L, 2_000L);
+        });
+        assertThat(samples).anyMatch(sample -> sample.stalenessMillis() > 20_000 && sample.probeMicros() == -1);
+        assertThat(samples.getLast().stalenessMillis()).isLessThan(5_000);
+    }
+
+    @GrapevineTest(nodes = 12, seeds = 1)
+    void aFailedNodeIsListedWithThoseThatHaveProbedIt(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        cluster.crash(5);
+        cluster.runFor(ofSeconds(40));
+
+        assertThat(ask(cluster.node(0), new ManagementRequest.Members("", Paging.FIRST)).members()).allSatisfy(member -> {
+            if (member.name().equals("node-5"))
+                assertThat(member.suspectedBy()).hasSizeBetween(1, 10).doesNotContain("node-5", "");
+            else assertThat(member.suspectedBy()).isEmpty();
+        });
+    }
+
     @GrapevineTest(nodes = 4, seeds = 1)
     void theHealthOfAllNamesThoseThatCannotAnswer(SimulatedCluster cluster) {
         cluster.settings(i -> i < 4

@@ -58,10 +58,12 @@ final class GrapevineEndpoints {
     private record QueryResponse(String member, String text) {}
 
     private final Catalog catalog;
+    private final String cluster;
     private final Grapevine node;
     private final DeliveryTracer tracer;
 
-    GrapevineEndpoints(Catalog catalog) {
+    GrapevineEndpoints(Catalog catalog, String cluster) {
+        this.cluster = cluster;
         this.catalog = catalog;
         this.node = catalog.node();
         this.tracer = new DeliveryTracer(node);
@@ -98,6 +100,8 @@ final class GrapevineEndpoints {
         return Response.json(new ServerStatus(
                 "Grapevine",
                 node.name(),
+                cluster,
+                node.address().toString(),
                 true,
                 null,
                 health.reasons().stream().map(NodeHealth.Reason::message).toList(),

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import dev.grapevine.management.CoordinationReport.Part;
 import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.route;
 
@@ -28,6 +29,12 @@ public record ManagementEndpoints(Management management, boolean isAuthenticated
     public List<Route> routes() {
         return List.of(
                 report("health", request -> new ManagementRequest.Health(true)),
+                report("members", request -> new ManagementRequest.Members(request.query("status"), paging(request))),
+                report("history", request -> new ManagementRequest.History(request.query("member"))),
+                report("jobs", request -> coordination(Part.JOBS, request)),
+                report("locks", request -> coordination(Part.LOCKS, request)),
+                report("limits", request -> coordination(Part.LIMITS, request)),
+                report("set-aside", request -> new ManagementRequest.ListSetAside()),
                 report("rings", request -> new ManagementRequest.Rings(request.query("ring"), request.query("key"))),
                 report("state", request -> new ManagementRequest.State(request.query("prefix"), paging(request))),
                 report("entries", this::entries),
@@ -39,16 +46,22 @@ public record ManagementEndpoints(Management management, boolean isAuthenticated
         return route(READ, "/v1/management/" + name, request -> Response.json(ask(parser.apply(request))));
     }
 
+    private static ManagementRequest.Coordination coordination(Part part, Request request) {
+        return new ManagementRequest.Coordination(part, request.query("group"), request.query("name"), paging(request));
+    }
+
     private ManagementRequest.Entries entries(Request request) {
         if (!isAuthenticated && !request.isLocal())
             throw new HttpException(403, "another host needs a token to read entries: set http.token");
+        return new ManagementRequest.Entries(selection(request), paging(request));
+    }
+
+    static ManagementRequest.Selection selection(Request request) {
         String collection = request.query("collection");
         if (collection.startsWith("grapevine/")) // the checks of external services may have passwords
-        throw new HttpException(403, "internal collections are not served over HTTP: use 'grapevine state get'");
-        return new ManagementRequest.Entries(
-                new ManagementRequest.Selection(
-                        collection, request.query("type"), request.query("prefix"), request.queries("key")),
-                paging(request));
+        throw new HttpException(403, "internal collections are not served over HTTP: use 'grapevine state'");
+        return new ManagementRequest.Selection(
+                collection, request.query("type"), request.query("prefix"), request.queries("key"));
     }
 
     private Response why(Request request) {
@@ -69,6 +82,10 @@ public record ManagementEndpoints(Management management, boolean isAuthenticated
     }
 
     private <R extends Record> R ask(ManagementRequest<R> request) {
+        return ask(management, request);
+    }
+
+    static <R extends Record> R ask(Management management, ManagementRequest<R> request) {
         try {
             return management.ask(request);
         } catch (ManagementException e) {

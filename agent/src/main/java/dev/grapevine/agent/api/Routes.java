@@ -24,14 +24,17 @@ import java.util.List;
  * The agent's routing table.
  *
  * @param authenticated whether clients must present a token, without which they may not register script checks
+ * @param encrypted whether the node has a key or a certificate
  * @param preferZone the default of the parameter {@code prefer-zone}
  */
 public record Routes(
         Catalog catalog,
+        String clusterName,
         LocalServices services,
         ExternalServices externalServices,
         AgentControl control,
         boolean authenticated,
+        boolean encrypted,
         boolean preferZone) {
     /** Creates the endpoints, which subscribe to the node, and returns their routes in the order in which they are matched. */
     public List<Route> table() {
@@ -48,7 +51,7 @@ public record Routes(
         ClusterEvents stream = new ClusterEvents(catalog);
         EventEndpoints events = new EventEndpoints(catalog, stream);
         MetricsEndpoint metrics = new MetricsEndpoint(catalog.node());
-        GrapevineEndpoints grapevine = new GrapevineEndpoints(catalog);
+        GrapevineEndpoints grapevine = new GrapevineEndpoints(catalog, clusterName);
         ManagementEndpoints management =
                 new ManagementEndpoints(ExtensionHost.of(catalog.node()).management("the dashboard"), authenticated);
 
@@ -112,6 +115,7 @@ public record Routes(
                 new Route(GET, "/v1/events", stream.stream())));
         routes.addAll(DashboardEndpoints.routes(() -> catalog, found -> BlockingQuery.requireServable(catalog, found)));
         routes.addAll(management.routes());
+        routes.addAll(new RepairEndpoints(ExtensionHost.of(catalog.node())::management, authenticated, encrypted).routes());
         routes.addAll(Unsupported.routes());
         routes.addAll(Dashboard.routes());
         return routes;

@@ -25,6 +25,12 @@ public final class AuthFilter {
      */
     public static final String CHECK_HEADER = "X-Grapevine-Health-Check";
 
+    /** The refusal of a write with the read-only token. */
+    public static final String READ_ONLY = "Permission denied: this is the read-only token; use http.token";
+
+    /** Marks a request that has presented only the read-only token. */
+    static final String READER_ATTRIBUTE = "grapevine.reader";
+
     private static final Set<String> PROBES = Set.of("/v1/status/leader", "/livez", "/readyz");
 
     private final String token;
@@ -84,9 +90,10 @@ public final class AuthFilter {
         }
         String origin = context.header("Origin");
         String site = context.header("Sec-Fetch-Site");
-        boolean crossSite = origin != null
-                ? !origin.equals((context.req().isSecure() ? "https://" : "http://") + context.header("Host"))
-                : site != null && !site.equals("same-origin") && !site.equals("none");
+        // Behind a proxy, only the browser knows the origin of this server. It sends its answer to HTTPS and loopback URLs.
+        boolean crossSite = site != null
+                ? !site.equals("same-origin") && !site.equals("none")
+                : origin != null && !origin.equals((context.req().isSecure() ? "https://" : "http://") + context.header("Host"));
         if (crossSite) throw new HttpException(403, "cross-site requests are not allowed");
     }
 
@@ -120,7 +127,8 @@ public final class AuthFilter {
         }
         if (!Route.Methods.READ.names.contains(context.req().getMethod())
                 || context.path().startsWith("/v1/operator/keyring"))
-            throw new HttpException(403, "Permission denied: this is the read-only token; use http.token");
+            throw new HttpException(403, READ_ONLY);
+        context.attribute(READER_ATTRIBUTE, true);
     }
 
     private static Stream<String> candidates(Context context) {

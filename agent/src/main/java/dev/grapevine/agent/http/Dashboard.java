@@ -42,7 +42,14 @@ public final class Dashboard {
             "events",
             "network",
             "tracing",
-            "traffic");
+            "harm",
+            "cluster",
+            "charts",
+            "repairs",
+            "jobs",
+            "timeline",
+            "locks",
+            "limits");
 
     /** The class path resource behind each URL path. */
     private static final Map<String, String> RESOURCES = resources();

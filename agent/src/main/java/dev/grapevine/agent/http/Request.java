@@ -61,6 +61,11 @@ public final class Request {
         return context.req().getRemoteAddr();
     }
 
+    /** Returns whether the client has presented the read-only token. */
+    public boolean isReadOnly() {
+        return context.attribute(AuthFilter.READER_ATTRIBUTE) != null;
+    }
+
     /** Returns whether the client has connected from a loopback address. */
     public boolean isLocal() {
         return ServletContextRequest.getServletContextRequest(context.req())

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param system {@code Grapevine}, or the system that is being inspected
  * @param source the agent's name, or the address of the node that supplied an inspector's member list
+ * @param cluster the cluster's name; null for an inspector
+ * @param address the gossip address of the source, for the commands that the dashboard shows; null for an inspector
  * @param agent whether the server is an agent, and so a member
  * @param health whether an inspected system works; null for Grapevine
  * @param warnings problems in the cluster that need an operator's attention
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 public record ServerStatus(
         String system,
         String source,
+        @Nullable String cluster,
+        @Nullable String address,
         boolean agent,
         @Nullable Health health,
         List<String> warnings,

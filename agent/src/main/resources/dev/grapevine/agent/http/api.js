@@ -3,15 +3,15 @@ const { useEffect, useState } = preactHooks;
 
 export const embedded = JSON.parse(document.getElementById('embedded')?.textContent ?? 'null');
 
-/** Returns the parsed response, or null for a 404. A frozen agent accepts connections, hence the timeout. */
+/** Returns the parsed response, or null if a GET finds nothing. A frozen agent accepts connections, hence the timeout. */
 export async function api(path, { timeoutMillis = 15000, ...options } = {}) {
   if (embedded) return embedded[decodeURIComponent(path.replace(/\?.*/, ''))] ?? null;
   const response = await fetch(location.origin + '/v1/' + path, { signal: AbortSignal.timeout(timeoutMillis), ...options })
     .catch(() => { throw new Error('the server does not respond'); });
-  if (response.status === 404) return null;
+  if (response.status === 404 && !options.method) return null;
   if (!response.ok) throw new Error((await response.text()).trim());
   // A fencing token may have more digits than a number holds.
-  return JSON.parse(await response.text(), path.startsWith('management/rings') ? keepLongIntegers : undefined);
+  return JSON.parse(await response.text(), /^management\/(rings|jobs|locks)/.test(path) ? keepLongIntegers : undefined);
 }
 
 const keepLongIntegers = (key, value, context) => typeof value === 'number' && value > Number.MAX_SAFE_INTEGER ? context?.source ?? value : value;

@@ -1,7 +1,7 @@
 // The events, newest first.
 import { MAX_EVENTS, useEvents } from './api.js';
 import { href } from './router.js';
-import { elements, hint, matches, panel, status, usePaging } from './widgets.js';
+import { clock, elements, hint, matches, panel, status, usePaging } from './widgets.js';
 
 const { a, details, div, li, ol, p, summary, time, ul } = elements;
 
@@ -12,7 +12,7 @@ const headline = ({ type, subject, kind }) => type === 'service' ? subject : sub
 
 function target({ type, subject, service, host }) {
   if (service) return href('services', service);
-  return host || type === 'member' ? href('members', host ?? subject) : null;
+  return host || type === 'member' ? href('nodes', host ?? subject) : null;
 }
 
 function row(event) {
@@ -26,14 +26,12 @@ function row(event) {
         : div({ class: 'hint' }, event.evidence.join('; '))));
 }
 
-const clock = date => date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
-
 export function Events({ search, first = 100 }) {
   const [limit, more] = usePaging('events', first);
   const { events, isDown } = useEvents();
   const found = events.filter(event => matches(search, headline(event), event.message, ...event.evidence));
   return panel('events', 'Events',
-    isDown && p({ class: 'problem' }, 'The event stream is not connected.'),
+    isDown && p({ class: 'warning' }, 'The event stream is not connected.'),
     !found.length && hint(search ? 'No event matches the search.' : 'No events yet.'),
     ol({ id: 'events', class: 'rows' }, found.slice(0, limit).map(row)),
     more(found.length),

@@ -5,11 +5,11 @@ const { useEffect, useRef } = preactHooks;
 const { div, p } = elements;
 
 const SPACING = 30; // between neighbors, in the drawing's own units
-const MAX_LABELED = 24; // more nodes fill a disc instead of a circle, where labels would overlap
+export const MAX_LABELED = 24; // more nodes fill a disc instead of a circle, where labels would overlap
 const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
 
 /** A status has a shape as well as a color. The others are discs. */
-const SHAPES = { suspect: 'triangle', failed: 'diamond' };
+const SHAPES = { suspect: 'triangle', failed: 'diamond', stopped: 'diamond', degraded: 'rectangle', down: 'rectangle' };
 const HOLLOW = ['unknown', 'left', 'replaced'];
 
 /** Returns where the nodes of one group lie around the origin: on a circle, or like the seeds of a sunflower. */
@@ -74,7 +74,8 @@ function reconcile(cy, wanted) {
  * The drawing of a cluster.
  *
  * nodes: { id, status, group, label, note }. The status is a class of the style sheets. A group is drawn as a box, the label
- *   defaults to the id, and the note is a second line, which is shown however many nodes there are.
+ *   defaults to the id, and the note is a second line, which is shown however many nodes there are. So is the label if `isNamed` is set.
+ *   A `description` puts the status into words.
  * edges: arrows { from, to, status, isDashed }.
  * selected: the id of the node that has a ring around it. The arrow keys move it through `onMove`, if given.
  * onSelect: gets the id of a node that was clicked, or chosen with the arrow keys and Enter.
@@ -107,7 +108,7 @@ export function Graph({ id, label, nodes, edges = [], selected, onSelect, onMove
     return () => { resizes.disconnect(); scheme.removeEventListener('change', drawing.paint); cy.destroy(); };
   }, []);
 
-  const title = node => [node.label ?? node.id, node.status, node.note].filter(Boolean).join(', ');
+  const title = node => [node.label ?? node.id, node.description ?? node.status, node.note].filter(Boolean).join(', ');
   useEffect(() => {
     const known = new Set(nodes.map(node => node.id));
     const statuses = [...new Set([...drawing.statuses ?? [], ...[...nodes, ...edges].map(element => element.status)])];
@@ -115,7 +116,7 @@ export function Graph({ id, label, nodes, edges = [], selected, onSelect, onMove
     reconcile(drawing.cy, [
       ...[...new Set(nodes.map(node => node.group))].filter(Boolean).map(group => ({ id: 'g' + group, text: group })),
       ...nodes.map(node => ({ id: 'n' + node.id, name: node.id, parent: node.group ? 'g' + node.group : undefined, status: node.status, title: title(node),
-        isSelected: node === current, text: [(nodes.length <= MAX_LABELED || node === current) && (node.label ?? node.id), node.note].filter(Boolean).join('\n') })),
+        isSelected: node === current, text: [(nodes.length <= MAX_LABELED || node.isNamed || node === current) && (node.label ?? node.id), node.note].filter(Boolean).join('\n') })),
       ...edges.filter(({ from, to }) => known.has(from) && known.has(to)).map(({ from, to, status, isDashed = false }) =>
         ({ id: 'e' + JSON.stringify([from, to, status, isDashed]), source: 'n' + from, target: 'n' + to, status, isDashed }))]);
     const places = JSON.stringify(nodes.map(node => [node.id, node.group]));

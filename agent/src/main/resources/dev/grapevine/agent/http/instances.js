@@ -1,5 +1,6 @@
 // The instances of a service or a host, each with the reason for its health.
 import { useResource } from './api.js';
+import { harmful, useHarm } from './harm.js';
 import { elements, facts, h, hint, labels, memberLink, memberLinks, pairs, progress, serviceLink, status, usePaging } from './widgets.js';
 
 const { useEffect, useState } = preactHooks;
@@ -44,7 +45,7 @@ function body(instance) {
 function InstanceCard({ instance, title, startsOpen }) {
   const [choice, setChoice] = useState(null);
   const isOpen = choice ?? startsOpen;
-  return details({ class: 'instance', open: isOpen },
+  return details({ class: 'instance ' + harmful(useHarm().stoppedServices.has(instance.service)), open: isOpen },
     summary({ onClick: event => { event.preventDefault(); setChoice(!isOpen); } },
       status(instance.health), ' ', b(title), ' ', span({ class: 'hint' }, endpoint(instance)), ' ',
       !isOpen && (instance.reason || labels(instance.tags))),
@@ -57,12 +58,13 @@ const isFailing = instance => instance.maintenance !== null || instance.checks.s
 export function Instances({ service, host, search }) {
   const [limit, more] = usePaging('instances', 50);
   const resource = useInstances({ ...service ? { service } : { host }, search, limit });
+  const { missed, stoppedServices } = useHarm();
   if (!resource.data) return progress(resource);
   const { counts, matching, instances, replaced } = resource.data;
   const present = ['critical', 'warning', 'passing'].filter(health => counts[health]);
   return div({ class: resource.error ? 'stale' : '' },
     progress(resource),
-    p({ class: 'counts' }, present.map(health => status(health, counts[health] + ' ' + health))),
+    p({ class: 'counts ' + harmful(service ? stoppedServices.has(service) : missed.has(host)) }, present.map(health => status(health, counts[health] + ' ' + health))),
     !matching && hint(present.length ? 'No instance matches the search.' : 'No instance is registered.'),
     div({ id: 'instances' }, instances.map(instance => h(InstanceCard, {
       key: JSON.stringify([instance.host.name, instance.id]), instance,
@@ -71,5 +73,5 @@ export function Instances({ service, host, search }) {
       title: service ? instance.id + ' on ' + instance.host.name : instance.service + (instance.id === instance.service ? '' : ' (' + instance.id + ')'),
     }))),
     more(matching),
-    replaced.length > 0 && div({ id: 'replaced', class: 'hint' }, 'History: it also ran on members that have been replaced: ', memberLinks(replaced)));
+    replaced.length > 0 && div({ id: 'replaced', class: 'hint' }, 'History: it also ran on nodes that have been replaced: ', memberLinks(replaced)));
 }

@@ -1,17 +1,16 @@
-// How the members see and reach each other.
+// How the nodes see and reach each other.
 import { useResource } from './api.js';
 import { replacedNames } from './members.js';
 import { MAX_LABELS, Tracing } from './tracing.js';
-import { Traffic } from './traffic.js';
 import { elements, grid, h, hint, memberLink, millis, panel, status, usePaging } from './widgets.js';
 
 const { circle, details, div, g, li, p, summary, svg, td, text, title, tr, ul } = elements;
 
-const group = members => members.length <= 2 ? members.join(', ') : details(summary(members.length + ' members'), members.join(', '));
+const group = members => members.length <= 2 ? members.join(', ') : details(summary(members.length + ' nodes'), members.join(', '));
 
-/** A column per distinct view, the most common first, and a row per suspected member. */
+/** A column per distinct view, the most common first, and a row per suspected node. */
 export function MembershipViews({ isAgent, members }) {
-  // An agent has to ask every member.
+  // An agent has to ask every node.
   const resource = useResource('views', { affectedBy: event => event.type === 'member', ...isAgent ? { throttleMillis: 5000, pollMillis: 30000 } : { pollMillis: 2000 } });
   const [rows, moreRows] = usePaging('views', 25);
   const [columns, moreColumns] = usePaging('view-columns', 10, 20);
@@ -24,14 +23,14 @@ export function MembershipViews({ isAgent, members }) {
   const shown = views.slice(0, columns);
   return panel('views', 'Membership views',
     p({ id: 'views-hint', class: 'hint' }, resource.error ? 'Out of date: ' + resource.error
-      : inferred ? 'Inferred, not reported: the view of ' + inferred + ' of ' + responding + ' responding members. '
-        + (suspected.length ? 'A row per suspected member.' : 'There is no sign of a suspicion, but there may be one.')
-      : suspected.length ? 'A row per suspected member, a column per group of members that agree.'
-      : responding === 1 ? 'The only responding member sees every member as alive.'
-      : responding ? 'All ' + responding + ' responding members agree that every member is alive.' : ''),
+      : inferred ? 'Inferred, not reported: the view of ' + inferred + ' of ' + responding + ' responding nodes. '
+        + (suspected.length ? 'A row per suspected node.' : 'There is no sign of a suspicion, but there may be one.')
+      : suspected.length ? 'A row per suspected node, a column per group of nodes that agree.'
+      : responding === 1 ? 'The only responding node sees every node as alive.'
+      : responding ? 'All ' + responding + ' responding nodes agree that every node is alive.' : ''),
     moreColumns(views.length),
     div({ class: 'scroll', tabIndex: suspected.length ? 0 : -1 },
-      grid('views', ['member', ...shown.map(view => view.inferred ? div(group(view.members), ' (inferred)') : group(view.members))], suspected.slice(0, rows).map(name => tr({ key: name },
+      grid('views', ['node', ...shown.map(view => view.inferred ? div(group(view.members), ' (inferred)') : group(view.members))], suspected.slice(0, rows).map(name => tr({ key: name },
         td({ class: 'name' }, memberLink(name)),
         shown.map(({ suspicions }) => td(status(Object.hasOwn(suspicions, name) ? suspicions[name] : 'alive'))))))),
     moreRows(suspected.length),
@@ -64,9 +63,9 @@ export function RttMap({ members }) {
   const ring = time => g(circle({ class: 'ring', r: radius(time) }), text({ y: 8 - radius(time), 'text-anchor': 'middle' }, time + ' ms'));
   return panel('map', 'Round-trip times',
     hint('From ' + (known.find(member => member.rttMillis === 0)?.name ?? 'the inspector') + ', in the middle. A hollow dot is not alive.'),
-    svg({ id: 'map', viewBox: '-130 -110 260 220', role: 'img', 'aria-label': 'Members by round-trip time' },
+    svg({ id: 'map', viewBox: '-130 -110 260 220', role: 'img', 'aria-label': 'Nodes by round-trip time' },
       known.map(dot), [0.1, 1, 10, 100, 1000].filter(time => time <= farthest).map(ring)),
     more(all.length));
 }
 
-export const Network = props => div({ class: 'columns' }, h(MembershipViews, props), h(Tracing), h(RttMap, props), h(Traffic));
+export const Network = props => div({ class: 'columns' }, h(MembershipViews, props), h(Tracing), h(RttMap, props));

@@ -1,55 +1,63 @@
 // The overview: what needs attention, and then the start of each list.
+import { Charts } from './charts.js';
+import { Cluster } from './cluster.js';
 import { Events } from './events.js';
+import { harmful, useHarm } from './harm.js';
 import { Health } from './health.js';
 import { useInstances } from './instances.js';
 import { Members } from './members.js';
 import { MembershipViews, RttMap } from './network.js';
 import { href } from './router.js';
 import { Services } from './services.js';
-import { count, elements, grid, h, hint, matches, memberLink, panel, progress, severity, status, usePaging } from './widgets.js';
+import { count, elements, grid, h, hint, matches, memberLink, panel, progress, serviceLink, severity, status, usePaging } from './widgets.js';
 
 const { a, div, li, p, span, td, tr, ul } = elements;
 
 /** Lists causes, not effects: a failed host is one line, however many instances it has. */
 function Problems({ members, summary, search, isStale }) {
   const [limit, more] = usePaging('problems', 10);
+  const { missed, stoppedServices } = useHarm();
   const failing = useInstances({ failing: '', search, limit });
   const hosts = [
     ...(summary.data?.hosts ?? []).filter(host => host.health !== 'passing'),
     ...(members.data ?? []).filter(member => member.status === 'suspect')
       .map(({ name }) => ({ name, health: 'suspect', reason: 'it did not respond to a probe' })),
   ].filter(host => matches(search, host.name, host.health, host.reason));
+  const stopped = [...stoppedServices].filter(name => matches(search, name));
   const problems = [
-    ...hosts.map(host => ({ key: JSON.stringify([host.name, host.health]), health: host.health, link: memberLink(host.name),
+    ...stopped.map(name => ({ key: name, health: 'stopped', isHarmful: true, link: serviceLink(name), reason: 'no instance of this service works' })),
+    ...hosts.map(host => ({ key: JSON.stringify([host.name, host.health]), health: host.health, isHarmful: missed.has(host.name), link: memberLink(host.name),
       reason: host.reason + (host.instances ? ' (affects ' + count(host.instances, 'instance') + ')' : '') })),
     ...(failing.data?.instances ?? []).map(({ service, id, host, health, reason }) => ({ key: JSON.stringify([host.name, service, id]), health, reason,
-      link: a({ href: href('services', service, failing.data.matching > limit ? host.name : '') },
+      isHarmful: stoppedServices.has(service), link: a({ href: href('services', service, failing.data.matching > limit ? host.name : '') },
         service + (id === service ? '' : ' (' + id + ')') + ' on ' + host.name) })),
-  ].sort((x, y) => severity(y.health) - severity(x.health));
+  ].sort((x, y) => y.isHarmful - x.isHarmful || severity(y.health) - severity(x.health));
   const isEmpty = !problems.length && summary.data && failing.data && members.data && !failing.error;
   return panel('problems', 'Failures and checks',
     progress(failing),
     isEmpty && (search ? hint('No problem matches the search.')
       : isStale ? hint('Unknown: this page is not up to date.')
-      : p(status('passing', 'No member is missing, and all checks are passing.'))),
-    ul({ id: 'problems', class: 'rows' }, problems.slice(0, limit).map(({ key, health, link, reason }) =>
-      li({ key }, status(health), span(link, ': ', reason)))),
-    more(hosts.length + (failing.data?.matching ?? 0)));
+      : p(status('passing', 'No node is missing, and all checks are passing.'))),
+    ul({ id: 'problems', class: 'rows' }, problems.slice(0, limit).map(({ key, health, isHarmful, link, reason }) =>
+      li({ key, class: harmful(isHarmful) }, status(health), span(link, ': ', reason)))),
+    more(stopped.length + hosts.length + (failing.data?.matching ?? 0)));
 }
 
 const Conditions = ({ conditions }) => panel('conditions', 'Conditions',
   grid('conditions', ['result', 'what must be true', 'evidence'], conditions.map(condition =>
     tr({ key: condition.name }, td(status(condition.status, condition.result)), td(condition.statement), td(condition.evidence)))));
 
-export function Overview(props) {
-  const { isGrapevine, warnings } = props;
-  return div({ class: isGrapevine ? 'columns' : 'columns inspector' },
-    props.conditions?.length > 0 && h(Conditions, props),
-    isGrapevine ? h(Health, { ...props, view: '' })
-      : warnings.length > 0 && panel('warnings', 'Warnings', ul({ id: 'warnings' }, [...new Set(warnings)].map(warning => li(warning)))),
-    isGrapevine && h(Problems, props),
-    isGrapevine && h(Services, { ...props, first: 10 }),
-    h(Members, { ...props, first: isGrapevine ? 10 : 25, isBrief: isGrapevine }),
-    h(Events, { ...props, first: 10 }),
-    !isGrapevine && [h(MembershipViews, props), h(RttMap, props)]);
-}
+const inspected = props => div({ class: 'columns inspector' },
+  props.conditions?.length > 0 && h(Conditions, props),
+  props.warnings.length > 0 && panel('warnings', 'Warnings', ul({ id: 'warnings' }, [...new Set(props.warnings)].map(warning => li(warning)))),
+  h(Members, { ...props, first: 25 }),
+  h(Events, { ...props, first: 10 }),
+  h(MembershipViews, props),
+  h(RttMap, props));
+
+export const Overview = props => !props.isGrapevine ? inspected(props) : div({ class: 'columns' },
+  h(Cluster, props),
+  div({ class: 'stack' }, h(Health, { ...props, view: '' }), h(Problems, props), h(Services, { ...props, first: 10 })),
+  h(Charts),
+  h(Members, { ...props, first: 10, isBrief: true }),
+  h(Events, { ...props, first: 10 }));

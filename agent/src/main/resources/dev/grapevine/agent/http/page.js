@@ -1,28 +1,36 @@
 // The dashboard of an agent, of `grapevine ui` or of an inspector: the header, and the view that the URL names.
 import { embedded, useResource } from './api.js';
 import { Events } from './events.js';
+import { Harm, harmful, useAssessment } from './harm.js';
 import { overallHealth } from './health.js';
+import { Jobs } from './jobs.js';
 import { Keys } from './keys.js';
+import { Limits } from './limits.js';
+import { Locks } from './locks.js';
 import { Member } from './member.js';
 import { Members } from './members.js';
 import { Network } from './network.js';
 import { Overview } from './overview.js';
+import { RepairScope } from './repairs.js';
 import { useReport } from './reports.js';
 import { Rings } from './rings.js';
 import { href, useRoute } from './router.js';
 import { Service, Services } from './services.js';
 import { Collection, State } from './state.js';
 import { Topics } from './topics.js';
-import { count, elements, h, hint, progress, severity } from './widgets.js';
+import { count, elements, h, hint, progress, tally } from './widgets.js';
 
 const { useEffect, useMemo, useRef } = preactHooks;
-const { a, div, h1, header, input, main, nav, p } = elements;
+const { a, div, h1, header, input, main, nav, p, span } = elements;
 
 /** `list` renders a view's own URL, and `item` one with a name. `needs` names a flag of the server. */
 const VIEWS = [
   { path: '', title: 'Overview', list: Overview },
+  { path: 'nodes', title: 'Nodes', list: Members, item: Member },
   { path: 'services', title: 'Services', list: Services, item: Service, needs: 'isGrapevine' },
-  { path: 'members', title: 'Members', list: Members, item: Member },
+  { path: 'jobs', title: 'Jobs', list: Jobs, item: Jobs, needs: 'isGrapevine' },
+  { path: 'locks', title: 'Locks', list: Locks, needs: 'isGrapevine' },
+  { path: 'limits', title: 'Limits', list: Limits, needs: 'isGrapevine' },
   { path: 'rings', title: 'Rings', list: Rings, needs: 'isGrapevine' },
   { path: 'state', title: 'State', list: State, item: Collection, needs: 'isGrapevine' },
   { path: 'topics', title: 'Topics', list: Topics, item: Topics, needs: 'isGrapevine' },
@@ -38,13 +46,12 @@ function staleness(state, ...others) {
   if (state.error || failed && !error)
     return 'No updates: ' + failed.error + '.' + (failed.time ? ' This is the last known state, from ' + failed.time.toLocaleTimeString() + '.' : '');
   return error || (isolatedSince
-    ? 'No member has responded to ' + source + ' since ' + new Date(isolatedSince).toLocaleTimeString() + ': it may be partitioned, and this page out of date.' : '');
+    ? 'No node has responded to ' + source + ' since ' + new Date(isolatedSince).toLocaleTimeString() + ': it may be partitioned, and this page out of date.' : '');
 }
 
 function totals(members, summary) {
-  const byStatus = [...Map.groupBy(members.data ?? [], member => member.status)].sort(([x], [y]) => severity(y) - severity(x));
   return [
-    byStatus.map(([status, group]) => group.length + ' ' + status).join(', '),
+    tally(members.data ?? []),
     summary.data && count(summary.data.services.length, 'service'),
     embedded && 'as of ' + new Date(embedded.time).toLocaleString(),
   ].filter(Boolean).join(' · ');
@@ -59,20 +66,21 @@ const changesMembers = event => event.type === 'member' || event.kind.endsWith('
 function App() {
   const [route, setSearch] = useRoute();
   const state = useResource('state', { pollMillis: 2000, timeoutMillis: 5000, affectedBy: event => event.type === 'state' });
-  const { system, source, warnings = [], agent: isAgent } = state.data ?? {};
+  const { system, source, cluster, warnings = [], agent: isAgent } = state.data ?? {};
   const isGrapevine = system === 'Grapevine';
   // Each RTT costs the agent a lookup, so only the views that show them ask.
-  const hasRtt = route.view === 'network' || route.view === 'members' && !route.name;
+  const hasRtt = route.view === 'network' || route.view === 'nodes' && !route.name;
   const listed = useResource(system && 'members' + (hasRtt ? '?rtt' : ''), { affectedBy: changesMembers, pollMillis: isAgent ? 30000 : 2000 });
   const summary = useResource(isGrapevine && 'summary', { pollMillis: isAgent ? 10000 : 2000 });
   const members = useMemo(() => withReplacements(listed, summary.data?.replaced), [listed, summary.data]);
   const health = useReport(isGrapevine && 'health', {}, members);
-  const banner = isGrapevine ? overallHealth({ health, members }) : state.data?.health;
+  const harm = useAssessment({ health, members, summary });
+  const banner = isGrapevine ? overallHealth({ health, members, summary, harm }) : state.data?.health;
   const flags = { isGrapevine, isAgent };
   const views = VIEWS.filter(view => !view.needs || flags[view.needs]);
   const view = views.find(({ path }) => path === route.view);
   const component = route.name ? view?.item : view?.list;
-  const title = system ? system + ' · ' + source : 'Grapevine';
+  const title = cluster ?? (system ? system + ' · ' + source : 'Grapevine');
   const stale = staleness(state, members, summary);
   const address = href(route.view, route.name);
 
@@ -86,9 +94,10 @@ function App() {
     scrollTo(0, 0);
   }, [address]);
 
-  return div({ class: stale ? 'stale' : '' },
+  // An inspector knows only whether the system as a whole is down.
+  const page = div({ class: ['dashboard', stale && 'stale', harmful(!isGrapevine && banner?.status === 'down')].join(' ') },
     header(
-      h1({ id: 'title' }, title),
+      div({ class: 'heading' }, h1({ id: 'title' }, title), cluster && span({ id: 'source', class: 'hint' }, 'Grapevine cluster, as ' + source + ' sees it')),
       p({ id: 'summary', role: 'status' }, totals(members, summary)),
       nav({ 'aria-label': 'Views' }, views.map(other => a({ href: href(other.path), 'aria-current': other === view ? 'page' : null }, other.title))),
       input({ id: 'search', type: 'search', placeholder: 'Search this view', 'aria-label': 'Search this view', value: route.search,
@@ -99,6 +108,7 @@ function App() {
       !system ? progress(state)
         : component ? h(component, { key: address, ...route, ...flags, isStale: !!stale, warnings, health, members, summary, conditions: banner?.conditions })
         : hint('There is no such view.')));
+  return h(Harm.Provider, { value: harm }, h(RepairScope, { server: state.data }, page));
 }
 
 preact.render(h(App), document.getElementById('app'));

@@ -9,7 +9,7 @@ const { a, div, td, tr } = elements;
 const LAGGING_MILLIS = 1000;
 
 function flow({ subscribers, paused, lagMillis, waitingBytes }) {
-  if (paused) return status('critical', 'holds up the publishers');
+  if (paused) return status('stopped', 'holds up the publishers');
   if (lagMillis >= LAGGING_MILLIS) return status('warning', 'lags');
   if (waitingBytes) return status('warning', bytes(waitingBytes) + ' wait to be sent');
   return subscribers > 0 && status('passing', 'keeps up');
@@ -21,8 +21,8 @@ export function Topics({ name, health, members, search }) {
   return div({ class: resource.error ? 'stack stale' : 'stack' },
     h(Health, { health, members, view: 'topics' }),
     panel('topics', name ? 'Topic ' + name : 'Topics',
-      progress(resource) || !found.length && hint(search ? 'Nothing on this page matches the search.' : 'No member publishes or subscribes.'),
-      div({ class: 'scroll' }, grid('topics', ['topic', 'member', ['published', 'number'], ['subscribers', 'number'], ['lag', 'number'], ['status', 'rest']],
+      progress(resource) || !found.length && hint(search ? 'Nothing on this page matches the search.' : 'No node publishes or subscribes.'),
+      div({ class: 'scroll' }, grid('topics', ['topic', 'node', ['published', 'number'], ['subscribers', 'number'], ['lag', 'number'], ['status', 'rest']],
         found.map((use, i) => tr({ key: JSON.stringify([use.topic, use.member]) },
           td({ class: 'name' }, use.topic !== found[i - 1]?.topic && a({ href: href('topics', use.topic) }, use.topic)),
           td({ class: 'name' }, memberLink(use.member)),

@@ -48,7 +48,7 @@ export function Tracing() {
     setResult({ outcome: 'publishing ...' });
     try {
       const { received, members, path } = await api('topics/messages?delivery', { method: 'POST', body, timeoutMillis: 90000 });
-      setResult({ path, outcome: received + ' of ' + members + ' members received it'
+      setResult({ path, outcome: received + ' of ' + members + ' nodes received it'
         + (path.length ? ', the last agent after ' + millis(path.at(-1).millis) : '') });
       event.target.reset();
     } catch (error) {
@@ -57,8 +57,8 @@ export function Tracing() {
   }
   return panel('message', 'Broadcast a message',
     form({ id: 'message', onSubmit: publish },
-      input({ name: 'text', required: true, maxLength: 1000, 'aria-label': 'Text', placeholder: 'a message for every member' }), button('Send')),
+      input({ name: 'text', required: true, maxLength: 1000, 'aria-label': 'Text', placeholder: 'a message for every node' }), button('Send')),
     p({ id: 'delivery', role: 'status' }, outcome),
-    path.length > 0 && div(tree(path), details(summary('Arrival times'), grid('arrivals', ['member', ['after', 'number'], 'from'],
+    path.length > 0 && div(tree(path), details(summary('Arrival times'), grid('arrivals', ['node', ['after', 'number'], 'from'],
       path.map(hop => tr(td(hop.member), td({ class: 'number' }, millis(hop.millis)), td(hop.from || '(publisher)')))))));
 }

@@ -25,14 +25,18 @@ export const millis = time => typeof time === 'number' ? time.toFixed(time < 10 
 export const pairs = map => Object.entries(map).map(([key, value]) => key + '=' + value);
 export const matches = (search, ...texts) => !search || texts.some(text => text.toLowerCase().includes(search.toLowerCase()));
 
-const SEVERITIES = new Map([['failed', 3], ['critical', 3], ['down', 3], ['degraded', 2], ['suspect', 2], ['warning', 2], ['alive', 0], ['passing', 0], ['external', 0],
+const SEVERITIES = new Map([['failed', 3], ['critical', 3], ['down', 3], ['stopped', 3], ['degraded', 2], ['suspect', 2], ['warning', 2], ['alive', 0], ['passing', 0], ['healthy', 0], ['external', 0],
   ['left', -1], ['replaced', -1]]);
 export const severity = name => SEVERITIES.get(name) ?? 1;
+
+/** Counts nodes by status, the worst first. */
+export const tally = members => [...Map.groupBy(members, member => member.status)].sort(([x], [y]) => severity(y) - severity(x))
+  .map(([status, group]) => group.length + ' ' + status).join(', ');
 
 /** A status as a word, a symbol and a color. */
 export const status = (name, text = name) => span({ class: 'status ' + name }, text);
 export const hint = (...children) => p({ class: 'hint' }, ...children);
-export const memberLink = name => a({ href: href('members', name) }, name);
+export const memberLink = name => a({ href: href('nodes', name) }, name);
 export const serviceLink = name => a({ href: href('services', name) }, name);
 export const labels = texts => texts.map(text => [span({ class: 'label' }, text), ' ']);
 
@@ -45,7 +49,7 @@ export const grid = (id, columns, rows) => table(
 
 /** Says that a resource is loading, or that what follows is out of date. */
 export const progress = ({ data, error }) => error
-  ? p({ class: 'problem' }, (data === undefined ? 'Cannot load this: ' : 'Out of date: ') + error)
+  ? p({ class: 'warning' }, (data === undefined ? 'Cannot load this: ' : 'Out of date: ') + error)
   : data === undefined && hint('Loading ...');
 
 /** Returns how many items to render, and a function that renders the button for more of a total. */
@@ -63,18 +67,26 @@ export const someLabels = (texts, target, max = 6) =>
 /** A list of terms, without those that have no value. */
 export const facts = terms => dl(Object.entries(terms).map(([term, value]) => value?.length > 0 && [dt(term), dd(value)]));
 
-/** Links to a few members, or a disclosure with many. */
+/** Links to a few nodes, or a disclosure with many. */
 export function memberLinks(names) {
   const links = names.map((name, i) => [i > 0 && ', ', memberLink(name)]);
-  return names.length <= 8 ? links : [details(summary(count(names.length, 'member')), links)];
+  return names.length <= 8 ? links : [details(summary(count(names.length, 'node')), links)];
 }
 
-/** Takes pairs of a member's name and the reason why it is missing from a report. */
+/** Takes pairs of a node's name and the reason why it is missing from a report. */
 export const unanswered = members => [...Map.groupBy(members, ([, cause]) => cause)]
-  .map(([cause, group]) => div(status('warning', 'No answer'), ' from ', memberLinks(group.map(([name]) => name)), ': ' + cause));
+  .map(([cause, group]) => div(status('unknown', 'No answer'), ' from ', memberLinks(group.map(([name]) => name)), ': ' + cause));
 
 /** A fraction as a bar and a number. */
-export const share = (fraction, isAlarming) =>
-  [span({ class: isAlarming ? 'bar critical' : 'bar' }, span({ style: { width: 100 * Math.min(1, fraction) + '%' } })), percent(fraction)];
+export const share = (fraction, level = '') =>
+  [span({ class: 'bar ' + level }, span({ style: { width: 100 * Math.min(1, fraction) + '%' } })), percent(fraction)];
 
-export const moment = text => time({ dateTime: text }, new Date(text).toLocaleString() + ' (' + duration(Math.max(0, Date.now() - Date.parse(text))) + ' ago)');
+/** A time, with its date unless that is today. */
+export const clock = date => date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
+
+/** A time, and how far it is from now. */
+export function moment(text) {
+  const age = Date.now() - Date.parse(text);
+  const distance = duration(1000 * Math.round(Math.abs(age) / 1000));
+  return time({ dateTime: text }, clock(new Date(text)) + ' (' + (Math.abs(age) < 1000 ? 'now' : age < 0 ? 'in ' + distance : distance + ' ago') + ')');
+}

@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
         name = "ui",
         description = {
             "Serve the dashboard of a cluster, without joining it.",
-            "With a key or a certificate the dashboard needs a token: GRAPEVINE_HTTP_TOKEN, or a random one in the URL that is printed."
+            "With a key or a certificate the dashboard needs a token: GRAPEVINE_HTTP_TOKEN, or a random one in the URL that is printed.",
+            "It has buttons for repairs if the node allows management writes. GRAPEVINE_HTTP_READ_TOKEN is a second token, which cannot use them."
         },
         modelTransformer = Output.WithoutReport.class,
         footer = {
@@ -62,7 +63,7 @@ public final class UiCommand extends ManagementCommand {
         RemoteCluster cluster = output.validated(() -> new RemoteCluster(first));
         RemoteClusterApi api = new RemoteClusterApi(cluster);
         try (ApiServer server =
-                output.validated(() -> dashboard.withToken(token).listen(http, api.routes(!token.isEmpty())))) {
+                output.validated(() -> dashboard.withToken(token).listen(http, api.routes(!token.isEmpty(), isEncrypted)))) {
             String url = needsOwnToken ? server.address().replace("://", "://ui:" + token + "@") : server.address();
             String member = cluster.member();
             output.print(

@@ -36,6 +36,10 @@ public final class NodeClient implements Management {
         this.credentials = credentials;
     }
 
+    String cluster() {
+        return cluster;
+    }
+
     String address() {
         return hostAndPort;
     }

@@ -28,7 +28,7 @@ public final class RemoteCluster implements Management {
 
     /** What one member has reported. */
     record Snapshot(
-            Management source,
+            NodeClient source,
             Instant time,
             HealthReport.MemberHealth health,
             List<MemberInfo> members,
@@ -44,7 +44,7 @@ public final class RemoteCluster implements Management {
         latest = fetch(first);
     }
 
-    private static Snapshot fetch(Management source) {
+    private static Snapshot fetch(NodeClient source) {
         HealthReport.MemberHealth health =
                 source.ask(new ManagementRequest.Health(false)).members().getFirst();
         List<MemberInfo> members =
@@ -89,7 +89,7 @@ public final class RemoteCluster implements Management {
     }
 
     /** Returns the error; null after a success. */
-    private @Nullable String tryFetch(Management source) {
+    private @Nullable String tryFetch(NodeClient source) {
         try {
             latest = fetch(source);
             failure = null;

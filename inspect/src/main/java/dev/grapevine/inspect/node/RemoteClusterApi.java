@@ -1,5 +1,6 @@
 package dev.grapevine.inspect.node;
 
+import dev.grapevine.agent.api.RepairEndpoints;
 import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.route;
 
@@ -24,7 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Serves the agent's dashboard, read-only, for a cluster that this process is no member of. */
+/** Serves the agent's dashboard for a cluster that this process is no member of. */
 public final class RemoteClusterApi {
     private record MemberRow(
             String name, String status, String address, Map<String, String> tags, List<String> services) {}
@@ -36,13 +37,15 @@ public final class RemoteClusterApi {
         this.cluster = cluster;
     }
 
-    public List<Route> routes(boolean isAuthenticated) {
+    /** See {@link RepairEndpoints} for the parameters. */
+    public List<Route> routes(boolean isAuthenticated, boolean isEncrypted) {
         List<Route> routes = new ArrayList<>(List.of(
                 route(READ, "/v1/state", request -> Response.json(status())),
                 route(READ, "/v1/members", request -> Response.json(members())),
                 new Route(Route.Methods.GET, "/v1/events", events)));
         routes.addAll(DashboardEndpoints.routes(() -> cluster.latest().catalog(), found -> {}));
         routes.addAll(new ManagementEndpoints(cluster, isAuthenticated).routes());
+        routes.addAll(new RepairEndpoints(client -> cluster, isAuthenticated, isEncrypted).routes());
         routes.addAll(Dashboard.routes());
         return routes;
     }
@@ -94,6 +97,8 @@ public final class RemoteClusterApi {
         return new ServerStatus(
                 "Grapevine",
                 health.member(),
+ snapshot.source().cluster(),
+ snapshot.source().address(),
                 false,
                 null,
                 health.reasons().stream().map(HealthReport.Reason::message).toList(),

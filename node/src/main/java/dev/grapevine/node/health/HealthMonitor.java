@@ -1,5 +1,6 @@
 package dev.grapevine.node.health;
 
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
@@ -64,6 +65,7 @@ public final class HealthMonitor {
     private final BooleanSupplier isClosed;
     private final Predicate<Set<Kind>> isReady;
     private final Logger log;
+    private final RecentHistory history;
     private final List<NodeHealth.Check> checks = new CopyOnWriteArrayList<>();
     private final Map<Kind, Merged> merged = new ConcurrentHashMap<>();
     private final Map<Kind, Long> loggedNanos = new EnumMap<>(Kind.class); // when last seen; used by one tick at a time
@@ -86,6 +88,7 @@ public final class HealthMonitor {
         this.isClosed = isClosed;
         this.isReady = isReady;
         this.log = log;
+        history = new RecentHistory(driver, machine);
         add(() -> machine.reasons(driver.machineNanos(), driver.epochMillis()));
         add(machine.losses);
         add(new EventLoopWatchdog(driver));
@@ -111,6 +114,7 @@ public final class HealthMonitor {
         }
         NodeHealth health = health();
         wasUnready = !health.isReady();
+        history.onSecond(health.staleness());
         log(health);
         return health;
     }
@@ -129,6 +133,10 @@ public final class HealthMonitor {
                 found.values().stream().map(this::merge).toList(),
                 Duration.ofNanos(machine.stalenessNanos(driver.machineNanos())),
                 machine.hasSynced() && isReady.test(found.keySet()));
+    }
+
+    public HistoryReport history() {
+        return history.report(name);
     }
 
     /** Returns whether the node was not ready at the last tick. */

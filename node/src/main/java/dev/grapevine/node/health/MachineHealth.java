@@ -1,5 +1,6 @@
 package dev.grapevine.node.health;
 
+import dev.grapevine.swim.ProbeTotals;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Address;
@@ -73,6 +74,7 @@ public final class MachineHealth {
     private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
     private volatile Member self;
     private volatile boolean hasSynced;
+    private volatile ProbeTotals probes = ProbeTotals.NONE;
     private volatile long currentAsOfNanos;
     private volatile @Nullable Minority minority;
     private volatile @Nullable Member conflicting;
@@ -164,6 +166,7 @@ public final class MachineHealth {
                 ? Math.min(currentAsOfNanos, machine.nowNanos())
                 : staleness.currentAsOfNanos();
         if (membership.self() != self) self = membership.self();
+        if (membership.probeTotals() != probes) probes = membership.probeTotals();
         if (!hasSynced) hasSynced = machine.isReady();
         updateQuorum(membership);
         if (holder != conflicting) conflicting = holder;
@@ -205,6 +208,10 @@ public final class MachineHealth {
     /** Called on the event loop when the node was told to join, which may begin another initial sync. */
     public void onJoin() {
         hasSynced = machine.isReady();
+    }
+
+    ProbeTotals probes() {
+        return probes;
     }
 
     Address address() {

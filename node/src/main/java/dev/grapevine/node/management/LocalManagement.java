@@ -1,5 +1,6 @@
 package dev.grapevine.node.management;
 
+import dev.grapevine.management.WritableReport;
 import static dev.grapevine.node.logging.OperatorLog.LOG;
 
 import dev.grapevine.Keyring;
@@ -143,6 +144,11 @@ public final class LocalManagement {
             case ManagementRequest.Health(boolean all) -> members.health(all);
             case ManagementRequest.Members(String status, Paging paging) -> members.list(status, paging);
             case ManagementRequest.Overview(String member) -> members.overview(member, address, metrics.get());
+            case ManagementRequest.History(String member) -> members.history(member);
+            case ManagementRequest.Writable() -> {
+                authorize(caller);
+                yield new WritableReport(memberList.self());
+            }
             case ManagementRequest.Why(String member) -> members.why(member);
             case ManagementRequest.Rings(String ring, String key) -> rings.report(ring, key);
             case ManagementRequest.State(String prefix, Paging paging) -> state.collections(prefix, paging);
@@ -227,6 +233,7 @@ public final class LocalManagement {
     private Record answer(PeerRequest<?> request) {
         return switch (request) {
             case PeerRequest.OwnHealth() -> members.ownHealth();
+            case PeerRequest.OwnHistory() -> health.history();
             case PeerRequest.OwnEvidence(String member) -> members.ownAccount(member);
             case PeerRequest.OwnFailureTimes() -> replacements.ownFailureTimes();
             case PeerRequest.OwnRings(String key) -> rings.own(key);

@@ -1,5 +1,7 @@
 package dev.grapevine.node.management;
 
+import java.util.stream.Stream;
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry;
@@ -86,7 +88,28 @@ record MemberReports(
                 member.tags().asMap(),
                 describe(services.get().nodeChecks(member.name())),
                 evidence.isEmpty() ? "" : evidence.getLast().describe(),
-                member.status() == Status.FAILED ? successors.getOrDefault(member.name(), "") : "");
+                member.status() == Status.FAILED ? successors.getOrDefault(member.name(), "") : "",
+                suspectedBy(member, evidence));
+    }
+
+    /** Every node soon lists a suspect as such, but only the reporters and confirmers have probed it. */
+    private static List<String> suspectedBy(Member member, List<Evidence> evidence) {
+        return evidence.reversed().stream()
+                .takeWhile(item -> item.status() == Status.SUSPECT || item.status() == Status.FAILED)
+                .flatMap(item -> Stream.concat(Stream.of(item.source()), item.confirmers().stream()))
+                .filter(name -> !name.isEmpty() && !name.equals(member.name()))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    HistoryReport history(String member) {
+        if (member.isEmpty()) return health.history();
+        if (memberList.find(member).isEmpty()) throw unknown(memberList, member);
+        var answers = peers.ask(List.of(member), new PeerRequest.OwnHistory());
+        HistoryReport report = answers.values().get(member);
+        if (report == null) throw ManagementException.refused(member + ": " + answers.errors().get(member));
+        return report;
     }
 
     OverviewReport overview(String memberName, Address bound, Map<String, Long> metrics) {

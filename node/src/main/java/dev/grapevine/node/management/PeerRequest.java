@@ -1,5 +1,6 @@
 package dev.grapevine.node.management;
 
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.management.CoordinationReport;
 import dev.grapevine.management.HealthReport;
 import dev.grapevine.management.KeysReport;
@@ -17,6 +18,8 @@ sealed interface PeerRequest<R extends Record> {
     record Done() {}
 
     record OwnHealth() implements PeerRequest<HealthReport.MemberHealth> {}
+
+    record OwnHistory() implements PeerRequest<HistoryReport> {}
 
     record OwnEvidence(String member) implements PeerRequest<MemberReports.Account> {}
 

@@ -1,0 +1,59 @@
+// The rule for colors. Red: some work is done by no node. Amber: something is wrong, but the work goes on.
+// So a failed node or check is amber, unless it is part of something that has stopped. The class `harmful` says that it is.
+import { useReport } from './reports.js';
+
+const { useContext, useMemo } = preactHooks;
+
+/** Reasons about work that only one node does at a time, so that no other makes up for it. */
+const STOPS_THE_CLUSTER = ['JOB_OVERDUE', 'JOB_STUCK', 'JOB_FAILING', 'LOCK_STUCK'];
+
+/** Reasons with which one node cannot do some work. The work has stopped once all nodes report that. */
+const STOPS_A_NODE = ['CLOSED', 'EVENT_LOOP_STALLED', 'NAME_CONFLICT', 'NOT_JOINED', 'ISOLATED', 'STATE_OVERFLOW', 'QUORUM_LOST',
+  'REPLICATION_FAILING', 'DISK_FAILING', 'BACKING_STORE_FAILING', 'COLLECTION_FULL', 'TOPIC_STALLED', 'RPC_FAILING'];
+
+/** An instance with a warning still gets requests. */
+export const serviceStatus = ({ passing, warning, critical }) =>
+  passing + warning === 0 ? critical ? 'stopped' : 'unknown' : warning + critical ? 'degraded' : 'healthy';
+
+/** Returns each fault once, with the nodes that report it: the worst first, and then the oldest, which may have caused the others. */
+function faults(answers, stoppedRings) {
+  const reports = answers.flatMap(({ member, reasons }) => reasons.map(reason => ({ ...reason, member })))
+    .sort((x, y) => Date.parse(x.since) - Date.parse(y.since));
+  const byKind = Map.groupBy(reports, report => report.kind);
+  const hasStopped = ({ kind, affected }) => kind === 'RING_UNAVAILABLE' ? stoppedRings.some(ring => affected.includes(ring.name))
+    : STOPS_THE_CLUSTER.includes(kind) || STOPS_A_NODE.includes(kind) && byKind.get(kind).length === answers.length;
+  // Messages that differ only in their figures have the same cause.
+  return [...Map.groupBy(reports, ({ kind, affected, message }) => JSON.stringify([kind, affected, message.replace(/\d+/g, '')]))]
+    .map(([key, group]) => ({ ...group[0], key, members: group.map(report => report.member), status: hasStopped(group[0]) ? 'stopped' : 'degraded' }))
+    .sort((x, y) => (y.status === 'stopped') - (x.status === 'stopped'));
+}
+
+function assess(answers = [], members = [], services = [], rings = []) {
+  const stoppedRings = rings.filter(ring => ring.status === 'stopped');
+  const found = faults(answers, stoppedRings);
+  const stopped = found.filter(fault => fault.status === 'stopped');
+  const stoppedServices = new Set(services.filter(service => serviceStatus(service.counts) === 'stopped').map(service => service.name));
+  return {
+    faults: found, stoppedRings, stoppedServices,
+    /** The status of each node that reports a fault. */
+    reporters: new Map(found.toReversed().flatMap(fault => fault.members.map(name => [name, fault.status]))),
+    /** The nodes whose failure or failing checks have stopped something. */
+    missed: new Set([
+      ...members.filter(member => member.services?.some(name => stoppedServices.has(name))).map(member => member.name),
+      ...stoppedRings.flatMap(ring => ring.members.filter(member => member.status !== 'alive').map(member => member.name)),
+      ...stopped.some(fault => ['QUORUM_LOST', 'ISOLATED'].includes(fault.kind))
+        ? members.filter(member => member.status === 'failed').map(member => member.name) : []]),
+  };
+}
+
+/** Works out the harm from the reports. Only the report of the rings tells whether one is unavailable on all of its nodes. */
+export function useAssessment({ health, members, summary }) {
+  const needsRings = health.data?.members.some(answer => answer.reasons.some(reason => reason.kind === 'RING_UNAVAILABLE'));
+  const { data } = useReport(needsRings && 'rings', {}, members);
+  const rings = needsRings ? data?.rings : undefined;
+  return useMemo(() => assess(health.data?.members, members.data, summary.data?.services, rings), [health.data, members.data, summary.data, rings]);
+}
+
+export const Harm = preact.createContext();
+export const useHarm = () => useContext(Harm);
+export const harmful = isHarmful => isHarmful ? 'harmful' : '';
