@@ -62,7 +62,7 @@ class DashboardIT {
             browser.awaitText("#why", "suspect");
             page.goBack();
             page.goBack();
-            browser.awaitText("#problems", "b: the member has failed (affects 1 instance)");
+            browser.awaitText("#problems", "b: the node has failed (affects 1 instance)");
             browser.awaitText("#events", "web on b: maintenance began, new disk");
 
             a.close();

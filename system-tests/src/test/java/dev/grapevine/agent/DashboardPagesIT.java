@@ -1,5 +1,6 @@
 package dev.grapevine.agent;
 
+import dev.grapevine.coordination.Schedule;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -181,7 +182,7 @@ class DashboardPagesIT {
     }
 
     @Test
-    void aReaderGetsTheCommandsAndARefusalIsShown() {
+    void aReaderGetsCommandsAndFailuresSayWhy() {
         try (DashboardScene scene = new DashboardScene(agents)) {
             Agent guarded = agents.start("guarded", Map.of(
                     "cluster", "shop", "allow-management-writes", true, "http.token", TestAgents.TOKEN, "http.read-token", "reader"));
@@ -191,6 +192,15 @@ class DashboardPagesIT {
             browser.awaitText(".commands", "this is the read-only token");
             assertThat(page.locator("main button").count()).isZero();
             photograph("commands");
+
+            var jobs = scene.group("orders-1").jobs();
+            jobs.schedule("export", Schedule.fixedRate(ofSeconds(2)), run -> {
+                throw new IllegalStateException("the <b>disk is full");
+            });
+            page.click("nav a:text-is('Jobs')");
+            browser.awaitText(".job.is-stopped:first-child .why", "the <b>disk is full");
+            awaitColor("#health", "border-left-color", RED);
+            photograph("failing-job");
 
             page.navigate(scene.agent.addresses().http() + "/#/state/lww-map/prices");
             page.click("#entries tr:has-text('tea') button");

@@ -22,7 +22,7 @@ public final class Figures {
             RumorPicture.write(images.resolve("rumor.png"));
             GossipPlots.write(images);
         }
-        if (parts.contains("dashboard")) DashboardPicture.write(images.resolve("dashboard.png"));
+        if (parts.contains("dashboard")) DashboardPicture.write(images);
         System.out.println("written: " + String.join(", ", parts));
     }
 }

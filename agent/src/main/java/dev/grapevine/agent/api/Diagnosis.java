@@ -16,7 +16,7 @@ final class Diagnosis {
 
     /** Returns the reason for the host's health; empty if it is passing. */
     static String of(Host host) {
-        return host.isLive() ? of(host.checks()) : "the member has failed";
+        return host.isLive() ? of(host.checks()) : "the node has failed";
     }
 
     /** Returns the reason for the instance's health; empty if it is passing. */

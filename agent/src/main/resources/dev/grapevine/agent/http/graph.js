@@ -7,10 +7,11 @@ const { div, p } = elements;
 const SPACING = 30; // between neighbors, in the drawing's own units
 export const MAX_LABELED = 24; // more nodes fill a disc instead of a circle, where labels would overlap
 const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
+const NO_EDGES = [];
 
 /** A status has a shape as well as a color. The others are discs. */
 const SHAPES = { suspect: 'triangle', failed: 'diamond', stopped: 'diamond', degraded: 'rectangle', down: 'rectangle' };
-const HOLLOW = ['unknown', 'left', 'replaced'];
+const HOLLOW = ['unknown', 'uninformed', 'left', 'replaced'];
 
 /** Returns where the nodes of one group lie around the origin: on a circle, or like the seeds of a sunflower. */
 function arrange(size, isLabeled) {
@@ -33,18 +34,18 @@ function layout(nodes, box) {
     group.map((node, i) => [node.id, { x: points[i].x + cell * (g % columns), y: points[i].y + cell * Math.floor(g / columns) }])));
 }
 
-/** Takes the colors from the page's style sheets, in which each status is a class. */
-function stylesheet(box, statuses) {
+/** Takes the colors from the page's style sheets, in which each status is a class. Text stays readable at any zoom. */
+function stylesheet(box, statuses, zoom) {
   const variable = name => getComputedStyle(box).getPropertyValue(name);
   function color(status) {
     const probe = box.appendChild(Object.assign(document.createElement('span'), { className: status }));
     try { return getComputedStyle(probe).color; } finally { probe.remove(); }
   }
-  const text = { color: variable('--ink'), 'font-size': 10, 'font-family': getComputedStyle(box).fontFamily, 'text-outline-color': variable('--card'), 'text-outline-width': 2 };
+  const text = { color: variable('--ink'), 'font-size': Math.max(10, 11 / zoom), 'font-family': getComputedStyle(box).fontFamily, 'text-outline-color': variable('--card'), 'text-outline-width': 2 };
   return [
     { selector: 'node', style: { ...text, width: 16, height: 16, 'text-valign': 'bottom', 'text-margin-y': 3, 'text-wrap': 'wrap', 'overlay-opacity': 0 } },
     { selector: 'node[text]', style: { label: 'data(text)' } },
-    { selector: 'edge', style: { width: 1.5, 'curve-style': 'bezier', 'target-arrow-shape': 'triangle', 'arrow-scale': .8, events: 'no' } },
+    { selector: 'edge', style: { width: 1.5, 'curve-style': 'unbundled-bezier', 'control-point-distances': SPACING * .8, 'target-arrow-shape': 'triangle', 'arrow-scale': .8, events: 'no' } },
     { selector: 'edge[?isDashed]', style: { 'line-style': 'dashed' } },
     ...statuses.map(status => [status, color(status)]).flatMap(([status, color]) => [
       { selector: `node[status="${status}"]`, style: { shape: SHAPES[status] ?? 'ellipse', 'background-color': HOLLOW.includes(status) ? variable('--card') : color,
@@ -52,7 +53,7 @@ function stylesheet(box, statuses) {
       { selector: `edge[status="${status}"]`, style: { 'line-color': color, 'target-arrow-color': color } }]),
     { selector: 'node[?isSelected]', style: { 'outline-width': 2.5, 'outline-offset': 3, 'outline-color': variable('--a'), 'z-index': 1 } },
     { selector: ':parent', style: { shape: 'round-rectangle', 'background-opacity': 0, 'border-color': variable('--dim'), 'border-width': .6, padding: 14,
-      'text-valign': 'top', 'text-margin-y': -4, 'font-size': 12, 'font-weight': 600, events: 'no' } },
+      'text-valign': 'top', 'text-margin-y': -4, 'font-size': Math.max(12, 12 / zoom), 'font-weight': 600, events: 'no' } },
   ];
 }
 
@@ -81,7 +82,7 @@ function reconcile(cy, wanted) {
  * onSelect: gets the id of a node that was clicked, or chosen with the arrow keys and Enter.
  * handle: a ref that is set to { position(id), zoom() } in pixels, to draw on top of the graph; `children` lie on top.
  */
-export function Graph({ id, label, nodes, edges = [], selected, onSelect, onMove, handle, children }) {
+export function Graph({ id, label, nodes, edges = NO_EDGES, selected, onSelect, onMove, handle, children }) {
   const [cursor, setCursor] = preactHooks.useState();
   const current = nodes.find(node => node.id === (onMove ? selected : cursor ?? selected));
   const box = useRef();
@@ -98,8 +99,10 @@ export function Graph({ id, label, nodes, edges = [], selected, onSelect, onMove
       const positions = layout(drawing.nodes, box.current);
       cy.resize().nodes('[name]').positions(node => positions.get(node.data('name')));
       cy.fit(undefined, 16);
+      drawing.paint();
+      cy.fit(undefined, 16); // the size of the text has changed
     };
-    drawing.paint = () => cy.style(stylesheet(box.current, drawing.statuses));
+    drawing.paint = () => cy.style(stylesheet(box.current, drawing.statuses ?? [], cy.zoom()));
     if (handle) handle.current = { position: name => cy.getElementById('n' + name).renderedPosition(), zoom: () => cy.zoom() };
     const resizes = new ResizeObserver(drawing.place);
     const scheme = matchMedia('(prefers-color-scheme: dark)');

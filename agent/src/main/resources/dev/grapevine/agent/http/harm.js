@@ -20,8 +20,10 @@ function faults(answers, stoppedRings) {
   const reports = answers.flatMap(({ member, reasons }) => reasons.map(reason => ({ ...reason, member })))
     .sort((x, y) => Date.parse(x.since) - Date.parse(y.since));
   const byKind = Map.groupBy(reports, report => report.kind);
+  const isEverywhere = (kind, affected) => byKind.get(kind).length === answers.length
+    && byKind.get(kind).every(other => !affected.length || other.affected.includes(affected[0]));
   const hasStopped = ({ kind, affected }) => kind === 'RING_UNAVAILABLE' ? stoppedRings.some(ring => affected.includes(ring.name))
-    : STOPS_THE_CLUSTER.includes(kind) || STOPS_A_NODE.includes(kind) && byKind.get(kind).length === answers.length;
+    : STOPS_THE_CLUSTER.includes(kind) || STOPS_A_NODE.includes(kind) && isEverywhere(kind, affected);
   // Messages that differ only in their figures have the same cause.
   return [...Map.groupBy(reports, ({ kind, affected, message }) => JSON.stringify([kind, affected, message.replace(/\d+/g, '')]))]
     .map(([key, group]) => ({ ...group[0], key, members: group.map(report => report.member), status: hasStopped(group[0]) ? 'stopped' : 'degraded' }))

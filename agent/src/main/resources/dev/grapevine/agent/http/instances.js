@@ -58,13 +58,13 @@ const isFailing = instance => instance.maintenance !== null || instance.checks.s
 export function Instances({ service, host, search }) {
   const [limit, more] = usePaging('instances', 50);
   const resource = useInstances({ ...service ? { service } : { host }, search, limit });
-  const { missed, stoppedServices } = useHarm();
+  const { stoppedServices } = useHarm();
   if (!resource.data) return progress(resource);
   const { counts, matching, instances, replaced } = resource.data;
   const present = ['critical', 'warning', 'passing'].filter(health => counts[health]);
   return div({ class: resource.error ? 'stale' : '' },
     progress(resource),
-    p({ class: 'counts ' + harmful(service ? stoppedServices.has(service) : missed.has(host)) }, present.map(health => status(health, counts[health] + ' ' + health))),
+    p({ class: 'counts ' + harmful(instances.some(instance => stoppedServices.has(instance.service))) }, present.map(health => status(health, counts[health] + ' ' + health))),
     !matching && hint(present.length ? 'No instance matches the search.' : 'No instance is registered.'),
     div({ id: 'instances' }, instances.map(instance => h(InstanceCard, {
       key: JSON.stringify([instance.host.name, instance.id]), instance,

@@ -60,4 +60,4 @@ export const Overview = props => !props.isGrapevine ? inspected(props) : div({ c
   div({ class: 'stack' }, h(Health, { ...props, view: '' }), h(Problems, props), h(Services, { ...props, first: 10 })),
   h(Charts),
   h(Members, { ...props, first: 10, isBrief: true }),
-  h(Events, { ...props, first: 10 }));
+  h(Events, { ...props, first: 6 }));

@@ -97,7 +97,7 @@ function App() {
   // An inspector knows only whether the system as a whole is down.
   const page = div({ class: ['dashboard', stale && 'stale', harmful(!isGrapevine && banner?.status === 'down')].join(' ') },
     header(
-      div({ class: 'heading' }, h1({ id: 'title' }, title), cluster && span({ id: 'source', class: 'hint' }, 'Grapevine cluster, as ' + source + ' sees it')),
+      div({ class: 'heading' }, h1({ id: 'title' }, title), cluster && span({ id: 'source', class: 'hint' }, 'cluster, seen from ' + source)),
       p({ id: 'summary', role: 'status' }, totals(members, summary)),
       nav({ 'aria-label': 'Views' }, views.map(other => a({ href: href(other.path), 'aria-current': other === view ? 'page' : null }, other.title))),
       input({ id: 'search', type: 'search', placeholder: 'Search this view', 'aria-label': 'Search this view', value: route.search,

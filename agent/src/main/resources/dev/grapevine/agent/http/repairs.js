@@ -94,5 +94,5 @@ export function Repairs({ repairs, inline }) {
       (repair.short ?? repair.label) + '…')));
   return !inline && details({ class: 'commands' }, summary(offered.length === 1 ? offered[0].label : 'Commands'),
     offered.map(repair => [offered.length > 1 && p(repair.label + ':'), pre({ class: 'command' }, command(repair, server))]),
-    hint('There are no buttons, because of this: ' + refusal + '.'));
+    hint('This page cannot do that for you. ' + sentence(refusal)));
 }
