@@ -128,12 +128,12 @@ public final class Agent implements AutoCloseable, AgentControl {
             String token = initial.getString("http.token");
             List<Route> routes = new Routes(
                             catalog,
- initial.getString("cluster"),
+                            initial.getString("cluster"),
                             local,
                             new ExternalServices(catalog, directory != null),
                             this,
                             !token.isEmpty(),
- initial.hasTls() || !initial.isEmpty("key"),
+                            initial.hasTls() || !initial.isEmpty("key"),
                             initial.getBoolean("http.prefer-zone"))
                     .table();
             AuthFilter auth =

@@ -39,7 +39,8 @@ final class TablesCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         for (Section section : sections(Path.of(""))) Files.writeString(section.page(), section.updatedPage());
-        new AppTable(new ResultFile(Path.of("").resolve(ResultFile.PUBLISHED), "app").read(Results.class)).writeChart(Path.of("docs/images/peers.png"));
+        new AppTable(new ResultFile(Path.of("").resolve(ResultFile.PUBLISHED), "app").read(Results.class))
+                .writeChart(Path.of("docs/images/peers.png"));
         return 0;
     }
 
@@ -55,7 +56,10 @@ final class TablesCommand implements Callable<Integer> {
         Path readme = root.resolve("README.md");
         Path page = root.resolve("docs/reference/performance.md");
         return List.of(
-                new Section(root.resolve("docs/explanation/alternatives.md"), "comparison", new AlternativesTable(membership, topics, state, service).table()),
+                new Section(
+                        root.resolve("docs/explanation/alternatives.md"),
+                        "comparison",
+                        new AlternativesTable(membership, topics, state, service).table()),
                 new Section(readme, "workloads", new AppTable(app).worstAndMean()),
                 new Section(page, "workloads", new AppSuite().tables(app)),
                 new Section(page, "service", new ServiceSuite().tables(service)),

@@ -17,5 +17,9 @@ public record HistoryReport(String node, long intervalMillis, List<Sample> sampl
      * @param probeMicros the mean round-trip time of the probes that were answered directly; -1 if none was
      */
     public record Sample(
-            long epochMillis, long stalenessMillis, long sentBytesPerSecond, long receivedBytesPerSecond, long probeMicros) {}
+            long epochMillis,
+            long stalenessMillis,
+            long sentBytesPerSecond,
+            long receivedBytesPerSecond,
+            long probeMicros) {}
 }

@@ -24,5 +24,6 @@ public record MembersReport(String node, List<MemberInfo> members, String next) 
             Map<String, String> tags,
             List<CheckInfo> checks,
             String evidence,
-            String successor, List<String> suspectedBy) {}
+            String successor,
+            List<String> suspectedBy) {}
 }

@@ -78,8 +78,12 @@ public final class SocketBinding implements Binding {
 
     @Override
     public SocketDriver run(Machine machine, DriverSettings settings, MachineObserver observer) {
-        SocketDriver driver =
-                loop.start(environment.machine().apply(machine), sockets, settings.filter(environment.filter()), event -> {}, observer);
+        SocketDriver driver = loop.start(
+                environment.machine().apply(machine),
+                sockets,
+                settings.filter(environment.filter()),
+                event -> {},
+                observer);
         released = true;
         if (environment.loop() == null) driver.releaseLoopTo(EventLoopPool.DEFAULT);
         return driver;

@@ -1,7 +1,7 @@
 package dev.grapevine.runtime;
 
-import dev.grapevine.core.Machine;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Machine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
@@ -22,16 +22,18 @@ public record SocketEnvironment(
         DatagramFilter filter,
         @Nullable Long randomSeed,
         UnaryOperator<NodeSettings> settings,
- UnaryOperator<Machine> machine)
+        UnaryOperator<Machine> machine)
         implements Environment {
-    static final Environment DEFAULT = new SocketEnvironment(null, DatagramFilter.NONE, null, UnaryOperator.identity(), UnaryOperator.identity());
+    static final Environment DEFAULT =
+            new SocketEnvironment(null, DatagramFilter.NONE, null, UnaryOperator.identity(), UnaryOperator.identity());
 
     // Without an initial value, which would tie this class loader to a container's thread.
     static final ThreadLocal<@Nullable Environment> CURRENT = new ThreadLocal<>();
 
     /** Returns an environment whose nodes all run on this event loop. */
     public static SocketEnvironment on(EventLoop loop) {
-        return new SocketEnvironment(loop, DatagramFilter.NONE, null, UnaryOperator.identity(), UnaryOperator.identity());
+        return new SocketEnvironment(
+                loop, DatagramFilter.NONE, null, UnaryOperator.identity(), UnaryOperator.identity());
     }
 
     /** Returns a copy with a packet filter. */

@@ -1,6 +1,5 @@
 package dev.grapevine.agent;
 
-import dev.grapevine.coordination.Schedule;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +13,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.ServerStatus;
+import dev.grapevine.coordination.Schedule;
 import dev.grapevine.inspect.RunningInspector;
 import dev.grapevine.management.Management;
 import dev.grapevine.management.ManagementRequest;
@@ -124,7 +124,8 @@ class DashboardPagesIT {
             agents.awaitBody(scene.agent, "/v1/management/history", "},{");
             try (RunningInspector ui = RunningInspector.ui(scene.address(), "--cluster=shop")) {
                 page.navigate(ui.address);
-                assertThat(Integer.parseInt(page.getAttribute("#traffic", "data-samples"))).isGreaterThan(1);
+                assertThat(Integer.parseInt(page.getAttribute("#traffic", "data-samples")))
+                        .isGreaterThan(1);
                 assertThat(page.innerText("#title")).isEqualTo("shop");
                 browser.awaitText("#zones", "eu-c 2 alive");
                 page.focus("#graph");
@@ -137,10 +138,12 @@ class DashboardPagesIT {
                 page.press(job + " button:has-text('Pause')", "Enter");
                 browser.awaitText("#repair", "agent will pause job newsletter of group orders");
                 page.keyboard().press("Escape");
-                PlaywrightAssertions.assertThat(page.locator(job + " button:has-text('Pause')")).isFocused();
+                PlaywrightAssertions.assertThat(page.locator(job + " button:has-text('Pause')"))
+                        .isFocused();
                 repair(job, "Run now", "trigger job newsletter");
                 browser.awaitText(job, "succeeded on orders-");
-                assertThat(page.locator(job + " .timeline .run.passing").count()).isOne();
+                assertThat(page.locator(job + " .timeline .run.passing").count())
+                        .isOne();
                 assertThat(page.innerText(job)).doesNotContain("paused");
                 repair(job, "Pause", "pause job newsletter");
                 repair(job, "Resume", "resume job newsletter");
@@ -155,11 +158,22 @@ class DashboardPagesIT {
                 page.navigate(ui.address + "/#/state/lww-map/prices");
                 repair("#entries tr:has-text('coffee')", "Delete", "delete 1 key (coffee)");
                 page.press("button:has-text('Write a value')", "Enter");
-                PlaywrightAssertions.assertThat(page.locator("#repair [name=key]")).isFocused();
-                page.keyboard().type("tea\t4 € & more\n");
+                PlaywrightAssertions.assertThat(page.locator("#repair [name=key]"))
+                        .isFocused();
+                page.keyboard().type("tea");
+                page.keyboard().press("Tab");
+                page.keyboard().type("4 € & more\n");
                 confirm("put 'tea'");
-                assertThat(scene.node("web-1").state().lwwMap("prices", Codec.STRING).get("tea")).hasValue("4 € & more");
-                assertThat(scene.node("web-1").state().lwwMap("prices", Codec.STRING).get("coffee")).isEmpty();
+                assertThat(scene.node("web-1")
+                                .state()
+                                .lwwMap("prices", Codec.STRING)
+                                .get("tea"))
+                        .hasValue("4 € & more");
+                assertThat(scene.node("web-1")
+                                .state()
+                                .lwwMap("prices", Codec.STRING)
+                                .get("coffee"))
+                        .isEmpty();
                 page.press("button:has-text('Set the quota')", "Enter");
                 page.fill("#repair input", "1.5");
                 page.keyboard().press("Enter");
@@ -173,7 +187,8 @@ class DashboardPagesIT {
                 browser.awaitText("#repair", "its keys get two owners");
                 photograph("confirmation");
                 page.press("#repair .primary", "Enter");
-                PlaywrightAssertions.assertThat(page.locator("#repair [type=checkbox]")).isFocused();
+                PlaywrightAssertions.assertThat(page.locator("#repair [type=checkbox]"))
+                        .isFocused();
                 List.of("Space", "Tab", "Tab", "Enter").forEach(page.keyboard()::press);
                 browser.awaitText("#repair", "Done: remove orders-2, orders-3");
                 browser.awaitText("#summary", "2 left");
@@ -184,11 +199,23 @@ class DashboardPagesIT {
     @Test
     void aReaderGetsCommandsAndFailuresSayWhy() {
         try (DashboardScene scene = new DashboardScene(agents)) {
-            Agent guarded = agents.start("guarded", Map.of(
-                    "cluster", "shop", "allow-management-writes", true, "http.token", TestAgents.TOKEN, "http.read-token", "reader"));
+            Agent guarded = agents.start(
+                    "guarded",
+                    Map.of(
+                            "cluster",
+                            "shop",
+                            "allow-management-writes",
+                            true,
+                            "http.token",
+                            TestAgents.TOKEN,
+                            "http.read-token",
+                            "reader"));
             page.navigate(guarded.addresses().http().replace("//", "//anyone:reader@") + "/#/jobs/invoices");
             page.press(".commands summary", "Enter");
-            browser.awaitText(".commands", "grapevine jobs trigger invoices --group=orders --addr=" + guarded.node().address() + " --cluster=shop");
+            browser.awaitText(
+                    ".commands",
+                    "grapevine jobs trigger invoices --group=orders --addr="
+                            + guarded.node().address() + " --cluster=shop");
             browser.awaitText(".commands", "this is the read-only token");
             assertThat(page.locator("main button").count()).isZero();
             photograph("commands");
@@ -205,7 +232,12 @@ class DashboardPagesIT {
             page.navigate(scene.agent.addresses().http() + "/#/state/lww-map/prices");
             page.click("#entries tr:has-text('tea') button");
             browser.awaitText("#repair", "delete 1 key (tea)");
-            scene.agent.node().state().lwwMap("prices", Codec.STRING).remove("tea").join();
+            scene.agent
+                    .node()
+                    .state()
+                    .lwwMap("prices", Codec.STRING)
+                    .remove("tea")
+                    .join();
             page.click("#repair .primary");
             browser.awaitText("#repair", "has no key tea");
         }
@@ -215,8 +247,10 @@ class DashboardPagesIT {
     void anotherSiteCanNeitherFrameThePageNorPostARepair() throws Exception {
         Agent agent = agents.startReady("a", Map.of("allow-management-writes", true));
         String target = agent.addresses().http();
-        byte[] html = ("<iframe src='%s/'></iframe><form method=post action='%1$s/v1/repairs/state/put?collection=m&key=k'><button>go</button></form>")
-                .formatted(target).getBytes(StandardCharsets.UTF_8);
+        byte[] html =
+                ("<iframe src='%s/'></iframe><form method=post action='%1$s/v1/repairs/state/put?collection=m&key=k'><button>go</button></form>")
+                        .formatted(target)
+                        .getBytes(StandardCharsets.UTF_8);
         HttpServer other = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         other.createContext("/", exchange -> {
             exchange.getResponseHeaders().add("Content-Type", "text/html");
@@ -246,35 +280,53 @@ class DashboardPagesIT {
             cluster.dropUdp(7);
             cluster.disconnect(1, 2);
             cluster.crash(50);
-            cluster.node(2).rpc().method("echo", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("ok"));
+            cluster.node(2)
+                    .rpc()
+                    .method("echo", Codec.STRING, Codec.STRING)
+                    .onRequest(request -> request.respond("ok"));
             for (int second = 0; second < 30; second++) {
                 cluster.node(1).rpc().method("echo", Codec.STRING, Codec.STRING).request("node-2", "", ofSeconds(5));
                 cluster.runFor(ofSeconds(1));
             }
             Management node = ExtensionHost.of(cluster.node(0)).management("a test");
             MembersReport members = node.ask(new ManagementRequest.Members("", new Paging("", 1000)));
-            Path file = Files.writeString(directory.resolve("page.html"), Dashboard.standalone(Map.of(
-                    "time", Instant.now().toString(),
-                    "events", List.of(),
-                    "state", new ServerStatus("Grapevine", "node-0", "large", "", false, null, List.of(), true, null, null),
-                    "members", members.members(),
-                    "management/members", members,
-                    "management/history", node.ask(new ManagementRequest.History("")),
-                    "management/health", node.ask(new ManagementRequest.Health(true)))));
+            Path file = Files.writeString(
+                    directory.resolve("page.html"),
+                    Dashboard.standalone(Map.of(
+                            "time", Instant.now().toString(),
+                            "events", List.of(),
+                            "state",
+                                    new ServerStatus(
+                                            "Grapevine",
+                                            "node-0",
+                                            "large",
+                                            "",
+                                            false,
+                                            null,
+                                            List.of(),
+                                            true,
+                                            null,
+                                            null),
+                            "members", members.members(),
+                            "management/members", members,
+                            "management/history", node.ask(new ManagementRequest.History("")),
+                            "management/health", node.ask(new ManagementRequest.Health(true)))));
             page.navigate(file.toUri().toString());
         }
         browser.awaitText("#zones", "zone-2 1 failed, 99 alive");
         browser.awaitText("#findings", "node-50 has failed: it did not answer the probes of node-");
         browser.awaitText("#findings", "From node-1 to node-2: relayed through another node");
         photograph("large");
-        page.fill("#search", "node-7");
         browser.awaitText("#findings", "to node-7: UDP is blocked, so it falls back to TCP");
 
         page.locator("#graph").scrollIntoViewIfNeeded();
         var box = page.locator("#graph").boundingBox();
         var point = (Map<?, ?>) page.evaluate(
                 "document.querySelector('.drawing')._cyreg.cy.nodes('[name=\"node-50\"]').renderedPosition()");
-        page.mouse().click(box.x + ((Number) point.get("x")).doubleValue(), box.y + ((Number) point.get("y")).doubleValue());
+        page.mouse()
+                .click(
+                        box.x + ((Number) point.get("x")).doubleValue(),
+                        box.y + ((Number) point.get("y")).doubleValue());
         browser.awaitText("#member-part", "Node node-50");
     }
 
@@ -311,10 +363,15 @@ class DashboardPagesIT {
     private void photograph(String name) {
         for (int width : List.of(375, 1280)) {
             page.setViewportSize(width, 700);
-            page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(width == 375 ? ColorScheme.DARK : ColorScheme.LIGHT));
+            page.emulateMedia(
+                    new Page.EmulateMediaOptions().setColorScheme(width == 375 ? ColorScheme.DARK : ColorScheme.LIGHT));
             page.evaluate("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))");
-            page.screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(Path.of("target/screenshots", name + "-" + width + ".png")));
-            assertThat(page.evaluate("document.documentElement.scrollWidth")).as(name).isEqualTo(width);
+            page.screenshot(new Page.ScreenshotOptions()
+                    .setFullPage(true)
+                    .setPath(Path.of("target/screenshots", name + "-" + width + ".png")));
+            assertThat(page.evaluate("document.documentElement.scrollWidth"))
+                    .as(name)
+                    .isEqualTo(width);
         }
     }
 }

@@ -36,12 +36,18 @@ final class DashboardScene implements AutoCloseable {
             group.available(TestAgents.TIMEOUT).join();
             schedule(group);
             for (int i = 0; i < 5; i++)
-                group.rateLimiter("logins", RateLimit.of(8, Duration.ofHours(1))).tryAcquire("ann").join();
+                group.rateLimiter("logins", RateLimit.of(8, Duration.ofHours(1)))
+                        .tryAcquire("ann")
+                        .join();
         }
         group("orders-1").lock("stock/tea").acquire(TestAgents.TIMEOUT).join();
         node("orders-1").topic("shipments", Codec.STRING).publish("tea").join();
         for (String product : List.of("tea", "coffee"))
-            node("orders-1").state().lwwMap("prices", Codec.STRING).put(product, "400").join();
+            node("orders-1")
+                    .state()
+                    .lwwMap("prices", Codec.STRING)
+                    .put(product, "400")
+                    .join();
     }
 
     private Grapevine start(String service, int index) {
@@ -58,11 +64,17 @@ final class DashboardScene implements AutoCloseable {
     }
 
     private void schedule(Coordination group) {
-        group.jobs().schedule(
-                "invoices", Schedule.fixedRate(Duration.ofSeconds(5)), JobOptions.DEFAULT.withRetries(3, Duration.ofSeconds(2)), run -> {
-                    new CompletableFuture<>().completeOnTimeout("its work", 900, TimeUnit.MILLISECONDS).join();
-                    if (failsNextRun.getAndSet(false)) throw new IllegalStateException("the database is busy");
-                });
+        group.jobs()
+                .schedule(
+                        "invoices",
+                        Schedule.fixedRate(Duration.ofSeconds(5)),
+                        JobOptions.DEFAULT.withRetries(3, Duration.ofSeconds(2)),
+                        run -> {
+                            new CompletableFuture<>()
+                                    .completeOnTimeout("its work", 900, TimeUnit.MILLISECONDS)
+                                    .join();
+                            if (failsNextRun.getAndSet(false)) throw new IllegalStateException("the database is busy");
+                        });
         group.jobs().schedule("newsletter", Schedule.cron("0 9 29 2 *", ZoneOffset.UTC), run -> {});
     }
 

@@ -60,9 +60,11 @@ class ManagementReadsTest {
         cut.heal();
         cluster.runFor(ofSeconds(30));
 
-        var samples = ask(cluster.node(0), new ManagementRequest.History("node-1")).samples();
+        var samples =
+                ask(cluster.node(0), new ManagementRequest.History("node-1")).samples();
 
-        assertThat(samples.getLast().epochMillis() - samples.getFirst().epochMillis()).isBetween(590_000L, 600_000L);
+        assertThat(samples.getLast().epochMillis() - samples.getFirst().epochMillis())
+                .isBetween(590_000L, 600_000L);
         assertThat(samples.subList(0, 100)).allSatisfy(sample -> {
             assertThat(sample.stalenessMillis()).isLessThan(5_000);
             assertThat(sample.probeMicros()).isBetween(1L, 100_000L);
@@ -78,11 +80,13 @@ class ManagementReadsTest {
         cluster.crash(5);
         cluster.runFor(ofSeconds(40));
 
-        assertThat(ask(cluster.node(0), new ManagementRequest.Members("", Paging.FIRST)).members()).allSatisfy(member -> {
-            if (member.name().equals("node-5"))
-                assertThat(member.suspectedBy()).hasSizeBetween(1, 10).doesNotContain("node-5", "");
-            else assertThat(member.suspectedBy()).isEmpty();
-        });
+        assertThat(ask(cluster.node(0), new ManagementRequest.Members("", Paging.FIRST))
+                        .members())
+                .allSatisfy(member -> {
+                    if (member.name().equals("node-5"))
+                        assertThat(member.suspectedBy()).hasSizeBetween(1, 10).doesNotContain("node-5", "");
+                    else assertThat(member.suspectedBy()).isEmpty();
+                });
     }
 
     @GrapevineTest(nodes = 4, seeds = 1)

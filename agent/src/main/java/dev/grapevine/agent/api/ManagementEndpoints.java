@@ -1,6 +1,5 @@
 package dev.grapevine.agent.api;
 
-import dev.grapevine.management.CoordinationReport.Part;
 import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.route;
 
@@ -9,6 +8,7 @@ import dev.grapevine.agent.http.MemberEvidence;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.Route;
+import dev.grapevine.management.CoordinationReport.Part;
 import dev.grapevine.management.Management;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest;

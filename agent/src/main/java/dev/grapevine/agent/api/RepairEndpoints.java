@@ -74,12 +74,16 @@ public record RepairEndpoints(Function<String, Management> management, boolean i
             case "jobs/resume" -> control(request, JobAction.RESUME, mode);
             case "jobs/cancel" -> control(request, JobAction.CANCEL, mode);
             case "locks/release" ->
-                new ManagementRequest.ReleaseLock(request.query("group"), request.query("name"), number(request, "fencing-token"), mode);
+                new ManagementRequest.ReleaseLock(
+                        request.query("group"), request.query("name"), number(request, "fencing-token"), mode);
             case "state/delete" -> new ManagementRequest.Delete(ManagementEndpoints.selection(request), mode);
             case "state/put" -> put(request, mode, node);
-            case "state/quota" -> new ManagementRequest.SetQuota(request.query("collection"), number(request, "bytes"), mode);
-            case "state/set-aside/import" -> new ManagementRequest.ImportSetAside(request.queries("collection"), false, mode);
-            case "state/set-aside/discard" -> new ManagementRequest.DiscardSetAside(request.queries("collection"), mode);
+            case "state/quota" ->
+                new ManagementRequest.SetQuota(request.query("collection"), number(request, "bytes"), mode);
+            case "state/set-aside/import" ->
+                new ManagementRequest.ImportSetAside(request.queries("collection"), false, mode);
+            case "state/set-aside/discard" ->
+                new ManagementRequest.DiscardSetAside(request.queries("collection"), mode);
             default -> throw new HttpException(404, "there is no repair '" + request.pathParam() + "'");
         };
     }
@@ -94,7 +98,9 @@ public record RepairEndpoints(Function<String, Management> management, boolean i
         if (value.length > ManagementRequest.Upload.MAX_BYTES)
             throw new HttpException(413, "the value is too large: use 'grapevine state put' with --file");
         long upload = ThreadLocalRandom.current().nextLong();
-        ManagementEndpoints.ask(node, new ManagementRequest.Upload(upload, 0, Base64.getEncoder().encodeToString(value)));
+        ManagementEndpoints.ask(
+                node,
+                new ManagementRequest.Upload(upload, 0, Base64.getEncoder().encodeToString(value)));
         return new ManagementRequest.Put(selection.collection(), selection.type(), selection.keys(), upload, 0, mode);
     }
 

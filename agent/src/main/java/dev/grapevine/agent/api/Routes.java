@@ -115,7 +115,8 @@ public record Routes(
                 new Route(GET, "/v1/events", stream.stream())));
         routes.addAll(DashboardEndpoints.routes(() -> catalog, found -> BlockingQuery.requireServable(catalog, found)));
         routes.addAll(management.routes());
-        routes.addAll(new RepairEndpoints(ExtensionHost.of(catalog.node())::management, authenticated, encrypted).routes());
+        routes.addAll(
+                new RepairEndpoints(ExtensionHost.of(catalog.node())::management, authenticated, encrypted).routes());
         routes.addAll(Unsupported.routes());
         routes.addAll(Dashboard.routes());
         return routes;

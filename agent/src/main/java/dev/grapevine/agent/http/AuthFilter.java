@@ -90,10 +90,12 @@ public final class AuthFilter {
         }
         String origin = context.header("Origin");
         String site = context.header("Sec-Fetch-Site");
-        // Behind a proxy, only the browser knows the origin of this server. It sends its answer to HTTPS and loopback URLs.
+        // Behind a proxy, only the browser knows the origin of this server. It sends its answer to HTTPS and loopback
+        // URLs.
         boolean crossSite = site != null
                 ? !site.equals("same-origin") && !site.equals("none")
-                : origin != null && !origin.equals((context.req().isSecure() ? "https://" : "http://") + context.header("Host"));
+                : origin != null
+                        && !origin.equals((context.req().isSecure() ? "https://" : "http://") + context.header("Host"));
         if (crossSite) throw new HttpException(403, "cross-site requests are not allowed");
     }
 
@@ -126,8 +128,7 @@ public final class AuthFilter {
                     "missing or invalid token: send it as X-Consul-Token, a bearer token or the basic auth password");
         }
         if (!Route.Methods.READ.names.contains(context.req().getMethod())
-                || context.path().startsWith("/v1/operator/keyring"))
-            throw new HttpException(403, READ_ONLY);
+                || context.path().startsWith("/v1/operator/keyring")) throw new HttpException(403, READ_ONLY);
         context.attribute(READER_ATTRIBUTE, true);
     }
 

@@ -1,5 +1,5 @@
 // The cluster as a graph and in words: the nodes by zone, who suspects whom, and the broken paths.
-import { Graph, MAX_LABELED } from './graph.js';
+import { Graph } from './graph.js';
 import { useHarm } from './harm.js';
 import { silentMembers } from './health.js';
 import { Repairs, forceLeave } from './repairs.js';
@@ -29,15 +29,17 @@ const LEGEND = {
   failed: ['◆', 'failed'], stopped: ['◆', 'failed, and work has stopped'], unknown: ['○', 'health unknown'],
 };
 
-/** Returns { from, fault, targets } for each node and fault. That a failed node cannot be reached is no news. */
+/** Returns { sources, fault, targets }, where the sources say the same about the same targets. That a failed node cannot be reached is no news. */
 function brokenPaths(answers, live) {
-  return answers.flatMap(({ member, reasons }) => {
+  const paths = answers.flatMap(({ member, reasons }) => {
     const named = new Map(reasons.map(reason => [reason.kind, new Set(reason.affected)]));
     const has = (kind, name) => kind === 'NOTHING' ? has('UDP_BLOCKED', name) && has('TCP_BLOCKED', name) : named.get(kind)?.has(name);
     const targets = new Set(reasons.filter(reason => reason.kind in PATH_FAULTS).flatMap(reason => reason.affected).filter(name => live.has(name)));
     return [...Map.groupBy(targets, name => Object.keys(PATH_FAULTS).find(kind => has(kind, name)))]
       .map(([fault, names]) => ({ from: member, fault, targets: names }));
   });
+  return [...Map.groupBy(paths, ({ fault, targets }) => JSON.stringify([fault, targets])).values()]
+    .map(same => ({ ...same[0], sources: same.map(path => path.from) }));
 }
 
 /** Returns the nodes whose probes each suspect or failed node has not answered. */
@@ -60,19 +62,20 @@ function model({ members, health, harm, suspicions, isStale, search }) {
   }
   const hasZones = present.some(member => member.tags.zone);
   const zoneOf = member => hasZones ? member.tags.zone || 'no zone' : '';
-  const notable = present.filter(member => search ? matches(search, member.name) : ['suspect', 'failed'].includes(member.status));
-  const named = new Set(present.length > MAX_LABELED && notable.length <= MAX_NAMED ? notable : []);
   const suspects = present.filter(member => ['suspect', 'failed'].includes(member.status))
     .map(member => ({ ...member, by: suspicions.get(member.status + ' ' + member.name) ?? [] }));
   const paths = brokenPaths(answers, new Set(present.filter(member => member.status !== 'failed').map(member => member.name)));
+  const notable = search ? present.map(member => member.name).filter(name => matches(search, name)).sort((x, y) => x.length - y.length)
+    : [...suspects.map(member => member.name), ...paths.flatMap(({ targets }) => targets.length === 1 ? targets : [])];
+  const named = new Set([...new Set(notable)].slice(0, MAX_NAMED));
   return {
     suspects, paths,
     zones: [...Map.groupBy(present, zoneOf)].sort(([x], [y]) => x.localeCompare(y)),
-    nodes: present.map(member => ({ id: member.name, group: zoneOf(member), status: classOf(member), isNamed: named.has(member),
+    nodes: present.map(member => ({ id: member.name, group: zoneOf(member), status: classOf(member), isNamed: named.has(member.name),
       description: LEGEND[classOf(member)][1] })).sort((x, y) => x.group.localeCompare(y.group)),
     arrows: isStale ? [] : [
       ...suspects.flatMap(({ name, by }) => by.map(from => ({ from, to: name, status: harm.missed.has(name) ? 'stopped' : 'suspect' }))),
-      ...paths.flatMap(({ from, targets }) => targets.map(to => ({ from, to, status: 'degraded', isDashed: true })))],
+      ...paths.flatMap(({ sources, targets }) => sources.flatMap(from => targets.map(to => ({ from, to, status: 'degraded', isDashed: true }))))],
   };
 }
 
@@ -95,8 +98,8 @@ export function Cluster({ members, health, isStale, search }) {
   const findings = [
     ...suspects.filter(({ name, by }) => matches(search, name, ...by)).map(member => () =>
       [memberLink(member.name), member.status === 'failed' ? ' has failed' : ' is suspect', member.by.length > 0 && [': it did not answer the probes of ', memberLinks(member.by)]]),
-    ...paths.filter(({ from, targets }) => matches(search, from, ...targets)).map(({ from, fault, targets }) => () =>
-      ['From ', memberLink(from), ' to ', memberLinks(targets), ': ' + PATH_FAULTS[fault]])];
+    ...paths.filter(({ sources, targets }) => matches(search, ...sources, ...targets)).map(({ sources, fault, targets }) => () =>
+      ['From ', memberLinks(sources), ' to ', memberLinks(targets), ': ' + PATH_FAULTS[fault]])];
   const failed = suspects.filter(member => member.status === 'failed').map(member => member.name);
   const isKnown = !isStale && health.data && !health.error && !silentMembers(health.data, members).length;
   return panel('cluster', 'Cluster', !members.data ? progress(members) : [

@@ -45,6 +45,7 @@ function stylesheet(box, statuses, zoom) {
   return [
     { selector: 'node', style: { ...text, width: 16, height: 16, 'text-valign': 'bottom', 'text-margin-y': 3, 'text-wrap': 'wrap', 'overlay-opacity': 0 } },
     { selector: 'node[text]', style: { label: 'data(text)' } },
+    { selector: 'node[?text]:childless', style: { 'z-index': 1 } },
     { selector: 'edge', style: { width: 1.5, 'curve-style': 'unbundled-bezier', 'control-point-distances': SPACING * .8, 'target-arrow-shape': 'triangle', 'arrow-scale': .8, events: 'no' } },
     { selector: 'edge[?isDashed]', style: { 'line-style': 'dashed' } },
     ...statuses.map(status => [status, color(status)]).flatMap(([status, color]) => [

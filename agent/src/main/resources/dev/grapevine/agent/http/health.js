@@ -3,7 +3,7 @@ import { serviceStatus, useHarm } from './harm.js';
 import { href } from './router.js';
 import { count, elements, facts, hint, labels, matches, memberLinks, moment, panel, progress, status, unanswered, usePaging } from './widgets.js';
 
-const { a, article, code, div, h3, p, pre, span } = elements;
+const { a, article, code, details, div, h3, p, pre, span, summary } = elements;
 
 /** A coordination group runs on the ring whose name is this and its own. */
 export const GROUP_RING = 'grapevine/group/';
@@ -27,7 +27,7 @@ export function silentMembers(report, members) {
 }
 
 /** The line in the header of every view; null if nothing is known to be wrong. */
-export function overallHealth({ health, members, summary, harm }) {
+export function overallHealth({ health, members, services = [], harm }) {
   if (health.error) return { status: 'unknown', message: 'The health of the nodes is unknown: ' + health.error };
   if (!health.data || !members.data) return null;
   const named = (names, noun, state) => names.length > 0 && (names.length === 1 ? words(noun) + ' ' + names[0] : count(names.length, noun)) + ' ' + state;
@@ -42,7 +42,7 @@ export function overallHealth({ health, members, summary, harm }) {
     ...stopped,
     ...new Set(harm.faults.filter(fault => fault.kind !== 'RING_UNAVAILABLE' || fault.status !== 'stopped').map(fault => words(fault.kind))),
     failed && count(failed, 'node') + ' failed',
-    named((summary.data?.services ?? []).filter(service => serviceStatus(service.counts) === 'degraded').map(service => service.name), 'service', 'degraded'),
+    named(services.filter(service => serviceStatus(service.counts) === 'degraded').map(service => service.name), 'service', 'degraded'),
     silent && 'No answer from ' + count(silent, 'node')].filter(Boolean);
   const isDown = stopped.length > 0 || harm.faults[0]?.status === 'stopped';
   return parts.length ? { status: isDown ? 'down' : 'degraded', message: a({ href: href('') }, parts.join(' · ')) } : null;
@@ -53,13 +53,14 @@ function card(fault, shownIn) {
   const [view] = viewsOf(fault);
   return article({ key, class: 'reason is-' + fault.status },
     h3(status(fault.status, words(kind)), ' ', span({ class: 'hint' }, 'runbook entry ', code(kind), view && view !== shownIn && [' · ', a({ href: href(view) }, 'see ' + view)])),
-    facts({ cause: message, affected: labels(affected), since: [moment(since)], 'reported by': memberLinks(members),
+    facts({ cause: message, affected: affected.length > 8 ? [details(summary(count(affected.length, 'name')), labels(affected))] : labels(affected),
+      since: [moment(since)], 'reported by': memberLinks(members),
       command: command && [pre({ class: 'command' }, command)] }));
 }
 
 /** The reasons of all nodes, or of one `member`. With a `view`, only those that concern it, and nothing if there are none. */
-export function Health({ health, members, search = '', isStale, member, view }) {
-  const [limit, more] = usePaging('reasons', 10);
+export function Health({ health, members, search = '', isStale, member, view, first = 10 }) {
+  const [limit, more] = usePaging('reasons', first);
   const answers = (health.data?.members ?? []).filter(answer => !member || answer.member === member);
   const all = useHarm().faults.filter(fault => (!member || fault.members.includes(member)) && (!view || viewsOf(fault).includes(view)));
   const found = all.filter(fault => matches(search, fault.kind, words(fault.kind), fault.message, ...fault.affected, ...fault.members));

@@ -53,7 +53,7 @@ function repairs({ group, name, paused, runs }) {
     runs[0]?.outcome === 'running' && control('cancel', 'Cancel the run', 'The run is interrupted, and is not retried. The job goes on within 10 s.')];
 }
 
-const runTable = (id, runs) => div({ class: 'scroll' }, grid(id, ['started', 'node', ['took', 'number'], ['outcome', 'rest']], runs.map(run => tr(
+const runTable = (id, runs) => div({ class: 'scroll wraps' }, grid(id, ['started', 'node', ['took', 'number'], ['outcome', 'rest']], runs.map(run => tr(
   td({ class: 'short', title: run.started }, clock(new Date(run.start))),
   td({ class: 'name' }, run.lane && memberLink(run.lane)),
   td({ class: 'number' }, run.took),
@@ -71,7 +71,7 @@ function card(job, index, isAlone) {
     why && p({ class: 'why' }, why),
     facts({
       'last run': last ? [status(last.status, last.text), last.lane && [' on ', memberLink(last.lane)], last.took && (last.outcome === 'running' ? ' for ' : ' in ') + last.took, ', ', moment(last.started)] : 'none yet',
-      error: last?.status === 'failed' && last.error,
+      error: last?.status === 'failed' && word !== 'failing' && last.error,
       'next run': job.paused ? 'none while it is paused' : job.nextRun ? [moment(job.nextRun)] : 'none',
       retry: job.retries.slice(0, 1).map(moment),
       schedule: job.schedule + ', in group ' + job.group }),

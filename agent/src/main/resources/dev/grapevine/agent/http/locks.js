@@ -19,12 +19,12 @@ function row(uses, faults) {
   const isStuck = faults.some(fault => fault.kind === 'LOCK_STUCK' && fault.affected.includes(name) && fault.members.includes(hold?.member));
   return tr({ key: JSON.stringify([group, name]) },
     td({ class: 'name' }, div(name)),
-    td({ class: 'short', 'data-label': 'group' }, group),
+    td({ class: 'short' }, group),
     td(isStuck ? status('stopped', 'stuck') : hold ? status('active', 'held') : status('unknown', 'no known holder')),
-    td({ class: 'short', 'data-label': 'by' }, hold && memberLink(hold.member)),
-    td({ class: 'number', 'data-label': 'for' }, hold && duration(hold.heldMillis)),
-    td({ class: 'number', 'data-label': 'token' }, hold?.token),
-    td({ class: 'rest', 'data-label': 'waiting:' }, waiting.length > 0 && memberLinks(waiting)),
+    td({ class: 'short' }, hold && memberLink(hold.member)),
+    td({ class: 'number' }, hold && duration(hold.heldMillis)),
+    td({ class: 'number' }, hold?.token),
+    td({ class: 'rest' }, waiting.length > 0 && memberLinks(waiting)),
     td({ class: 'action' }, hold && h(Repairs, { repairs: [release(hold)] })));
 }
 
@@ -38,7 +38,8 @@ export function Locks({ health, members, search }) {
     panel('locks', 'Locks',
       progress(resource) || hint(found.length ? 'The leader of an election holds the lock of that name.'
         : search ? 'No lock on this page matches the search.' : 'No node that has answered holds a lock or waits for one.'),
-      grid('locks', ['lock', 'group', 'status', 'holder', ['held for', 'number'], ['fencing token', 'number'], ['waiting', 'rest'], ['', 'action']], found.map(uses => row(uses, faults))),
+      div({ class: 'scroll wraps' }, grid('locks', ['lock', 'group', 'status', 'holder', ['held for', 'number'], ['fencing token', 'number'], ['waiting', 'rest'], ['', 'action']],
+        found.map(uses => row(uses, faults)))),
       pages,
       unanswered(silentMembers(resource.data, members))));
 }

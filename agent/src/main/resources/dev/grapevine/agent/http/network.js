@@ -1,5 +1,6 @@
 // How the nodes see and reach each other.
 import { useResource } from './api.js';
+import { harmful, useHarm } from './harm.js';
 import { replacedNames } from './members.js';
 import { MAX_LABELS, Tracing } from './tracing.js';
 import { elements, grid, h, hint, memberLink, millis, panel, status, usePaging } from './widgets.js';
@@ -14,6 +15,7 @@ export function MembershipViews({ isAgent, members }) {
   const resource = useResource('views', { affectedBy: event => event.type === 'member', ...isAgent ? { throttleMillis: 5000, pollMillis: 30000 } : { pollMillis: 2000 } });
   const [rows, moreRows] = usePaging('views', 25);
   const [columns, moreColumns] = usePaging('view-columns', 10, 20);
+  const { missed } = useHarm();
   if (!resource.data?.length) return null;
   const views = resource.data.filter(view => !view.error).sort((x, y) => y.members.length - x.members.length);
   const responding = views.reduce((sum, view) => sum + view.members.length, 0);
@@ -30,7 +32,7 @@ export function MembershipViews({ isAgent, members }) {
       : responding ? 'All ' + responding + ' responding nodes agree that every node is alive.' : ''),
     moreColumns(views.length),
     div({ class: 'scroll', tabIndex: suspected.length ? 0 : -1 },
-      grid('views', ['node', ...shown.map(view => view.inferred ? div(group(view.members), ' (inferred)') : group(view.members))], suspected.slice(0, rows).map(name => tr({ key: name },
+      grid('views', ['node', ...shown.map(view => view.inferred ? div(group(view.members), ' (inferred)') : group(view.members))], suspected.slice(0, rows).map(name => tr({ key: name, class: harmful(missed.has(name)) },
         td({ class: 'name' }, memberLink(name)),
         shown.map(({ suspicions }) => td(status(Object.hasOwn(suspicions, name) ? suspicions[name] : 'alive'))))))),
     moreRows(suspected.length),

@@ -2,6 +2,7 @@
 import { Charts } from './charts.js';
 import { Cluster } from './cluster.js';
 import { Events } from './events.js';
+import { MAX_LABELED } from './graph.js';
 import { harmful, useHarm } from './harm.js';
 import { Health } from './health.js';
 import { useInstances } from './instances.js';
@@ -55,9 +56,9 @@ const inspected = props => div({ class: 'columns inspector' },
   h(MembershipViews, props),
   h(RttMap, props));
 
-export const Overview = props => !props.isGrapevine ? inspected(props) : div({ class: 'columns' },
+export const Overview = props => !props.isGrapevine ? inspected(props) : div({ class: props.members.data?.length > MAX_LABELED ? 'columns large' : 'columns' },
   h(Cluster, props),
-  div({ class: 'stack' }, h(Health, { ...props, view: '' }), h(Problems, props), h(Services, { ...props, first: 10 })),
+  div({ class: 'stack' }, h(Health, { ...props, view: '', first: 3 }), h(Problems, props), h(Services, { ...props, first: 10 })),
   h(Charts),
   h(Members, { ...props, first: 10, isBrief: true }),
   h(Events, { ...props, first: 6 }));

@@ -75,7 +75,7 @@ function App() {
   const members = useMemo(() => withReplacements(listed, summary.data?.replaced), [listed, summary.data]);
   const health = useReport(isGrapevine && 'health', {}, members);
   const harm = useAssessment({ health, members, summary });
-  const banner = isGrapevine ? overallHealth({ health, members, summary, harm }) : state.data?.health;
+  const banner = isGrapevine ? overallHealth({ health, members, services: summary.data?.services, harm }) : state.data?.health;
   const flags = { isGrapevine, isAgent };
   const views = VIEWS.filter(view => !view.needs || flags[view.needs]);
   const view = views.find(({ path }) => path === route.view);

@@ -93,6 +93,6 @@ export function Repairs({ repairs, inline }) {
     offered.map(repair => button({ key: repair.slot ?? repair.name, 'aria-haspopup': 'dialog', 'aria-label': repair.short && repair.label, onClick: () => open(repair) },
       (repair.short ?? repair.label) + '…')));
   return !inline && details({ class: 'commands' }, summary(offered.length === 1 ? offered[0].label : 'Commands'),
-    offered.map(repair => [offered.length > 1 && p(repair.label + ':'), pre({ class: 'command' }, command(repair, server))]),
+    offered.map(repair => [offered.length > 1 && p((repair.short ?? repair.label) + ':'), pre({ class: 'command' }, command(repair, server))]),
     hint('This page cannot do that for you. ' + sentence(refusal)));
 }

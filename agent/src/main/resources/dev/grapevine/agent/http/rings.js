@@ -34,7 +34,7 @@ function Ring({ ring, members, index }) {
       voters.length > 0 && span(voters.filter(voter => voter.status === 'alive').length + ' of ' + count(voters.length, 'voter') + ' alive' + (ring.arbiter ? '' : ', ' + ring.quorum + ' needed')),
       ring.status !== 'unknown' && span({ class: 'hint' }, ring.arbiter ? 'exclusive, with an arbiter' : ring.expected ? 'exclusive, for ' + count(ring.expected, 'node') : 'not exclusive')),
     ring.problems.map(problem => p({ class: hasStopped ? 'stopped' : 'warning' }, problem)),
-    div({ class: 'scroll ' + harmful(hasStopped) }, grid('ring-' + index, ['node', 'status', voters.length > 0 && 'voter', ['weight', 'number'], 'keys', [hasProblems ? 'problem' : '', 'rest']],
+    div({ class: 'scroll wraps ' + harmful(hasStopped) }, grid('ring-' + index, ['node', 'status', voters.length > 0 && 'voter', ['weight', 'number'], 'keys', [hasProblems ? 'problem' : '', 'rest']],
       rows.slice(0, limit).map(member => tr({ key: member.name },
         td({ class: 'name' }, memberLink(member.name)),
         td(status(member.status)),

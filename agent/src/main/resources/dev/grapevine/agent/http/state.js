@@ -16,7 +16,7 @@ const lag = report => report && !report.current && p({ class: 'warning' }, 'The 
 function collectionRow({ name, type, keys, bytes: used, maxBytes, quotaBytes, internal }) {
   const fraction = used && used / Math.max(1, maxBytes);
   return tr({ key: [type, internal, name].join() },
-    td({ class: 'name' }, internal ? name : a({ href: href('state', type + '/' + name) }, name)),
+    td({ class: 'name' }, internal ? div(name) : a({ href: href('state', type + '/' + name) }, name)),
     td({ class: 'short' }, type, internal && [' ', labels(['internal'])]),
     td({ class: 'number' }, number(keys)),
     td({ class: 'number' }, bytes(used)),
@@ -29,7 +29,7 @@ function SetAside({ members }) {
   const report = useReport('set-aside', {}, members).data;
   if (!report?.collections.length) return null;
   return panel('set-aside', 'Set aside on ' + report.node,
-    div({ class: 'scroll' }, grid('set-aside', ['collection', ['keys', 'number'], ['lost', 'number'], 'since', ['because', 'rest']], report.collections.map(row => tr(
+    div({ class: 'scroll wraps' }, grid('set-aside', ['collection', ['keys', 'number'], ['lost', 'number'], 'since', ['because', 'rest']], report.collections.map(row => tr(
       td({ class: 'name' }, div(row.name)), td({ class: 'number' }, number(row.keys)), td({ class: 'number' }, number(row.lostKeys)),
       td({ class: 'short' }, moment(row.since)), td({ class: 'rest' }, row.reason))))),
     h(Repairs, { repairs: [
@@ -45,7 +45,7 @@ export function State({ health, members, search }) {
     panel('collections', 'Replicated state', progress(resource), lag(report), report && [
       hint('On ' + report.node + ', the application\'s data takes ' + bytes(report.usedBytes) + ' of ' + bytes(report.limitBytes) + '. Other nodes may have set other quotas.'),
       !report.total && hint(search ? 'No collection\'s name starts with the search.' : 'Nothing has been written.'),
-      div({ class: 'scroll' }, grid('collections', ['collection', 'type', ['keys', 'number'], ['size', 'number'], 'used', ['limit', 'rest']],
+      div({ class: 'scroll wraps' }, grid('collections', ['collection', 'type', ['keys', 'number'], ['size', 'number'], 'used', ['limit', 'rest']],
         report.collections.toSorted((x, y) => x.internal - y.internal).map(collectionRow))),
       pages]),
     h(SetAside, { members }));

@@ -22,7 +22,7 @@ export function Topics({ name, health, members, search }) {
     h(Health, { health, members, view: 'topics' }),
     panel('topics', name ? 'Topic ' + name : 'Topics',
       progress(resource) || !found.length && hint(search ? 'Nothing on this page matches the search.' : 'No node publishes or subscribes.'),
-      div({ class: 'scroll' }, grid('topics', ['topic', 'node', ['published', 'number'], ['subscribers', 'number'], ['lag', 'number'], ['status', 'rest']],
+      div({ class: 'scroll wraps' }, grid('topics', ['topic', 'node', ['published', 'number'], ['subscribers', 'number'], ['lag', 'number'], ['status', 'rest']],
         found.map((use, i) => tr({ key: JSON.stringify([use.topic, use.member]) },
           td({ class: 'name' }, use.topic !== found[i - 1]?.topic && a({ href: href('topics', use.topic) }, use.topic)),
           td({ class: 'name' }, memberLink(use.member)),

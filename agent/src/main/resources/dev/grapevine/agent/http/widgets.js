@@ -42,8 +42,10 @@ export const labels = texts => texts.map(text => [span({ class: 'label' }, text)
 
 export const panel = (id, title, ...children) => section({ id: id + '-part', key: id }, h2(title), ...children);
 
-/** A table. Its columns are headings, or pairs of a heading and a class. */
+/** A table. Its columns are headings, or pairs of a heading and a class. Where its rows wrap, the style sheet repeats the headings. */
 export const grid = (id, columns, rows) => table(
+  { style: Object.fromEntries(columns.filter(Boolean).map(column => [column].flat()[0])
+    .map((heading, i) => ['--heading-' + (i + 1), JSON.stringify(typeof heading === 'string' ? heading : '')])) },
   rows.length > 0 && thead(tr(columns.filter(Boolean).map(column => Array.isArray(column) ? th({ class: column[1] }, column[0]) : th(column)))),
   tbody({ id }, rows));
 

@@ -13,11 +13,15 @@ class DashboardTest {
     void theHealthReasonsThatTheScriptsNameExist() {
         List<String> named = Stream.of("harm", "jobs", "locks", "cluster")
                 .map(module -> Dashboard.resource("/dev/grapevine/agent/http/" + module + ".js"))
-                .flatMap(source -> Pattern.compile("(?<=')[A-Z_]{2,}(?=')|[A-Z]+_[A-Z_]+(?=: ')").matcher(source).results())
+                .flatMap(source -> Pattern.compile("(?<=')[A-Z_]{2,}(?=')|[A-Z]+_[A-Z_]+(?=: ')")
+                        .matcher(source)
+                        .results())
                 .map(match -> match.group())
                 .filter(name -> !name.equals("NOTHING"))
                 .toList();
 
-        assertThat(named).contains("RING_UNAVAILABLE", "UDP_BLOCKED").isSubsetOf(Stream.of(NodeHealth.Kind.values()).map(Enum::name).toList());
+        assertThat(named)
+                .contains("RING_UNAVAILABLE", "UDP_BLOCKED")
+                .isSubsetOf(Stream.of(NodeHealth.Kind.values()).map(Enum::name).toList());
     }
 }

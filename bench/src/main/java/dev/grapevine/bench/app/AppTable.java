@@ -1,22 +1,22 @@
 package dev.grapevine.bench.app;
 
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import dev.grapevine.bench.results.Chart;
 import static dev.grapevine.bench.results.Numbers.brief;
 
 import dev.grapevine.bench.library.Library;
+import dev.grapevine.bench.results.Chart;
 import dev.grapevine.bench.results.Figure;
 import dev.grapevine.bench.results.Numbers;
 import dev.grapevine.bench.results.Results;
 import dev.grapevine.bench.results.Scenario;
 import dev.grapevine.bench.results.Table;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /** Shows the medians of each workload. Each ratio is to the fastest other library of the same run. Workloads whose
@@ -60,11 +60,14 @@ public final class AppTable {
     public void writeChart(Path file) throws IOException {
         List<Workload> sorted = worstFirst();
         List<String> names = sorted.stream()
-                .map(workload -> workload.name() + " vs " + fastestPeer(workload).label())
+                .map(workload ->
+                        workload.name() + " vs " + fastestPeer(workload).label())
                 .toList();
         Map<String, List<Double>> bars = new LinkedHashMap<>();
         for (Library library : List.of(Library.GRAPEVINE, Library.ENCRYPTED))
-            bars.put(library.label(), sorted.stream().map(workload -> ratio(library, workload)).toList());
+            bars.put(
+                    library.label(),
+                    sorted.stream().map(workload -> ratio(library, workload)).toList());
         Chart.writeRatios("operations per second, relative to the fastest peer", names, bars, file);
     }
 
@@ -81,7 +84,8 @@ public final class AppTable {
     private Library fastestPeer(Workload workload) {
         return Collections.max(
                 peers(workload),
-                Comparator.comparingDouble(peer -> results.median(peer, workload.scenario(), Figure.OPERATIONS_PER_SECOND)));
+                Comparator.comparingDouble(
+                        peer -> results.median(peer, workload.scenario(), Figure.OPERATIONS_PER_SECOND)));
     }
 
     private List<Library> peers(Workload workload) {

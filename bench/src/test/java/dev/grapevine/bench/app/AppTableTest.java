@@ -30,7 +30,8 @@ class AppTableTest {
         Results results =
                 results(run(1, Library.GRAPEVINE, three, 2, 10, 0.5), run(1, Library.JGROUPS, three, 1, 1, 1));
 
-        assertThat(new AppTable(results).worstAndMean()).contains("`" + three.get(2).name() + "`: 0.50 times the speed of JGroups");
+        assertThat(new AppTable(results).worstAndMean())
+                .contains("`" + three.get(2).name() + "`: 0.50 times the speed of JGroups");
     }
 
     @Test

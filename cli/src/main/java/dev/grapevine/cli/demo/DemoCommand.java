@@ -1,30 +1,22 @@
 package dev.grapevine.cli.demo;
 
-import dev.grapevine.runtime.DatagramFilter;
-import dev.grapevine.sim.epidemic.Summary;
-import picocli.CommandLine.ParseResult;
-import picocli.CommandLine.Spec;
-import picocli.CommandLine.Model.CommandSpec;
-import java.net.InetSocketAddress;
-import dev.grapevine.agent.http.ApiServer;
-import dev.grapevine.inspect.dashboard.DashboardServer;
-import dev.grapevine.cli.output.Page;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.GossipMode;
+import dev.grapevine.inspect.dashboard.DashboardServer;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
-import dev.grapevine.membership.Profile;
 import dev.grapevine.rumor.Rumor;
-import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.sim.epidemic.ContactOrder;
-import dev.grapevine.sim.epidemic.ConvergenceEstimate;
-import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.runtime.DatagramFilter;
+import dev.grapevine.sim.epidemic.Summary;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +25,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -49,7 +40,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /**
@@ -74,13 +68,21 @@ import picocli.CommandLine.TypeConversionException;
 public final class DemoCommand implements Callable<Integer> {
     private static final int MAX_NODES = 5_000; // two sockets each, within the usual limit on file descriptors
 
-    @Option(names = "--ui", description = "Open a live view in the browser, where you start rumors, kill nodes and cut the network.")
+    @Option(
+            names = "--ui",
+            description = "Open a live view in the browser, where you start rumors, kill nodes and cut the network.")
     private boolean hasUi;
 
-    @Option(names = "--http", paramLabel = "ADDRESS:PORT", description = "Serve the live view there, and open no browser (default: a free port on loopback).")
+    @Option(
+            names = "--http",
+            paramLabel = "ADDRESS:PORT",
+            description = "Serve the live view there, and open no browser (default: a free port on loopback).")
     private String httpAddress = "127.0.0.1:0";
 
-    @Option(names = "--nodes", paramLabel = "N", description = "Number of nodes, 1 to 5000 (default: 10); with --ui, 2 to 500 (default: 100).")
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "Number of nodes, 1 to 5000 (default: 10); with --ui, 2 to 500 (default: 100).")
     private int nodeCount = 10;
 
     @Option(names = "--fanout", paramLabel = "K", description = "Peers that a node contacts per interval (default: 1).")
@@ -169,15 +171,20 @@ public final class DemoCommand implements Callable<Integer> {
     /** Serves the live view until the process is stopped. */
     private int serve(ParseResult given) throws IOException, InterruptedException {
         for (String option : List.of("--kill", "--message", "--record", "--report"))
-            if (given.hasMatchedOption(option)) throw output.usageError(option + " does not work with --ui: leave one of them out");
+            if (given.hasMatchedOption(option))
+                throw output.usageError(option + " does not work with --ui: leave one of them out");
         if (!given.hasMatchedOption("--nodes")) nodeCount = 100;
         if (!given.hasMatchedOption("--interval")) interval = Duration.ofSeconds(1); // slow enough to watch
         output.checkRange("--nodes", nodeCount, LiveDemo.MIN_NODES, LiveDemo.MAX_NODES);
         InetSocketAddress address = output.address(httpAddress, 0);
         try (LiveDemo demo = new LiveDemo(options(), loss, output.seed());
-                ApiServer server = output.validated(() -> new DashboardServer(System.getenv()).listen(address, demo.routes()))) {
+                ApiServer server =
+                        output.validated(() -> new DashboardServer(System.getenv()).listen(address, demo.routes()))) {
             String url = server.address();
-            output.print(new Address(url), new Page("Starting " + nodeCount + " nodes").text("Open " + url + " in a browser. Stop with Ctrl-C."));
+            output.print(
+                    new Address(url),
+                    new Page("Starting " + nodeCount + " nodes")
+                            .text("Open " + url + " in a browser. Stop with Ctrl-C."));
             // Whoever chooses the address has a way to open it.
             if (!output.isJson() && !given.hasMatchedOption("--http")) Browser.open(url);
             demo.join();
@@ -251,7 +258,8 @@ public final class DemoCommand implements Callable<Integer> {
     private void start(int index, LoopbackCluster cluster) {
         Grapevine.Builder builder = cluster.nextBuilder();
         if (directory != null) builder.record(directory);
-        Grapevine node = cluster.start(builder, network -> network.withFilter(DatagramFilter.loss(loss, cluster.random.split())));
+        Grapevine node = cluster.start(
+                builder, network -> network.withFilter(DatagramFilter.loss(loss, cluster.random.split())));
         nodes.add(node);
         byName.put(node.name(), index);
     }

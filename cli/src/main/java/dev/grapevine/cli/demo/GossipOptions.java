@@ -38,6 +38,7 @@ record GossipOptions(int nodes, int fanout, GossipMode exchange, Duration interv
         Epidemic epidemic = new Epidemic(
                 peers, reachable, Exchange.of(exchangeName()), Math.clamp(peers - 1, 1, fanout), Clock.PERIODIC, link);
         // A fixed seed keeps the estimate reproducible.
-        return ConvergenceEstimate.summarize(epidemic, ContactOrder.CONCURRENT, Math.clamp(200_000 / peers, 20, 1_000), 1);
+        return ConvergenceEstimate.summarize(
+                epidemic, ContactOrder.CONCURRENT, Math.clamp(200_000 / peers, 20, 1_000), 1);
     }
 }

@@ -35,7 +35,13 @@ final class LiveCluster implements AutoCloseable {
      * @param failedAt the number that have declared it failed
      * @param evidence for the first of those declarations
      */
-    record Node(int side, boolean isKilled, long packets, int suspectedBy, int failedAt, @Nullable String evidence) {}
+    record Node(
+            int side,
+            boolean isKilled,
+            long packets,
+            int suspectedBy,
+            int failedAt,
+            @Nullable String evidence) {}
 
     /**
      * All that the page shows.
@@ -124,7 +130,8 @@ final class LiveCluster implements AutoCloseable {
         int peers;
         int reachable;
         synchronized (this) {
-            reachable = (int) running.stream().filter(node -> reaches(origin, node)).count();
+            reachable =
+                    (int) running.stream().filter(node -> reaches(origin, node)).count();
             peers = (int) IntStream.range(0, options.nodes())
                     .filter(node -> reaches(origin, node) || statuses[origin][node] != Status.FAILED)
                     .count();
@@ -160,11 +167,14 @@ final class LiveCluster implements AutoCloseable {
     private Node describe(int node) {
         int failedAt = count(node, Status.FAILED);
         if (failedAt == 0) evidence[node] = null;
-        return new Node(side(node), !running.get(node), packets[node], count(node, Status.SUSPECT), failedAt, evidence[node]);
+        return new Node(
+                side(node), !running.get(node), packets[node], count(node, Status.SUSPECT), failedAt, evidence[node]);
     }
 
     private int count(int node, Status status) {
-        return (int) running.stream().filter(observer -> statuses[observer][node] == status).count();
+        return (int) running.stream()
+                .filter(observer -> statuses[observer][node] == status)
+                .count();
     }
 
     private int side(int node) {
@@ -192,9 +202,11 @@ final class LiveCluster implements AutoCloseable {
             Integer to = sockets.indexOf(address);
             synchronized (LiveCluster.this) {
                 packets[node]++;
-                if (to == null || joined.cardinality() < options.nodes()) return true; // loss would only delay the start
+                if (to == null || joined.cardinality() < options.nodes())
+                    return true; // loss would only delay the start
                 boolean arrives = reaches(node, to) && random.nextDouble() >= loss;
-                if (rumor != null) for (RumorMessage message : messages) rumor.onSent(node, to, message, isRound, !arrives);
+                if (rumor != null)
+                    for (RumorMessage message : messages) rumor.onSent(node, to, message, isRound, !arrives);
                 return arrives;
             }
         }
@@ -210,7 +222,8 @@ final class LiveCluster implements AutoCloseable {
                     if (subject == null) return;
                     statuses[node][subject] = change.member().status();
                     if (change.member().status() == Status.FAILED && evidence[subject] == null)
-                        evidence[subject] = "node-" + node + ": " + change.evidence().describe();
+                        evidence[subject] =
+                                "node-" + node + ": " + change.evidence().describe();
                 }
             }
         }

@@ -25,7 +25,8 @@ final class LiveDemo implements AutoCloseable {
     static final double MAX_LOSS = 0.9;
 
     private static final String DIRECTORY = "/dev/grapevine/cli/demo/";
-    private static final List<String> FILES = List.of("demo.css", "demo.js", "live.js", "packets.js", "charts.js", "cart.js");
+    private static final List<String> FILES =
+            List.of("demo.css", "demo.js", "live.js", "packets.js", "charts.js", "cart.js");
 
     private final SplittableRandom seeds;
     private final Lock changing = new ReentrantLock(true); // changes take effect in order, each on a complete cluster
@@ -49,17 +50,25 @@ final class LiveDemo implements AutoCloseable {
     List<Route> routes() {
         List<Route> routes = new ArrayList<>(List.of(
                 route(GET, "/", request -> Dashboard.serve(DIRECTORY + "index.html")),
-                route(GET, "/demo/state", request -> Response.json(cluster.view(
-                        request.query("rumor"), request.has("after") ? integer(request, "after", 0, Integer.MAX_VALUE) : 0))),
+                route(
+                        GET,
+                        "/demo/state",
+                        request -> Response.json(cluster.view(
+                                request.query("rumor"),
+                                request.has("after") ? integer(request, "after", 0, Integer.MAX_VALUE) : 0))),
                 change("start", this::restart),
-                change("loss", request -> cluster.setLoss(integer(request, "percent", 0, (int) (100 * MAX_LOSS)) / 100.0)),
+                change(
+                        "loss",
+                        request -> cluster.setLoss(integer(request, "percent", 0, (int) (100 * MAX_LOSS)) / 100.0)),
                 change("cut", request -> cluster.setCut(true)),
                 change("heal", request -> cluster.setCut(false)),
                 change("rumor", request -> cluster.startRumor(node(request))),
                 change("kill", request -> cluster.kill(node(request))),
                 change("write", request -> cluster.write(node(request), request.queries("item")))));
         for (String file : FILES) routes.add(route(GET, "/demo/" + file, request -> Dashboard.serve(DIRECTORY + file)));
-        Dashboard.routes().stream().filter(shared -> shared.path().startsWith("/ui/")).forEach(routes::add);
+        Dashboard.routes().stream()
+                .filter(shared -> shared.path().startsWith("/ui/"))
+                .forEach(routes::add);
         return routes;
     }
 
@@ -106,7 +115,8 @@ final class LiveDemo implements AutoCloseable {
         String text = request.query(name);
         long value = text.matches("\\d{1,10}") ? Long.parseLong(text) : -1;
         if (value < min || value > max)
-            throw new HttpException(400, name + " must be an integer from " + min + " to " + max + ", not '" + text + "'");
+            throw new HttpException(
+                    400, name + " must be an integer from " + min + " to " + max + ", not '" + text + "'");
         return (int) value;
     }
 

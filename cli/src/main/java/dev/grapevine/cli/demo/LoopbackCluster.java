@@ -1,20 +1,19 @@
 package dev.grapevine.cli.demo;
 
-import dev.grapevine.membership.Profile;
-import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.stack.NodeSettings;
-import java.util.function.UnaryOperator;
 import dev.grapevine.Grapevine;
 import dev.grapevine.core.Address;
-import dev.grapevine.runtime.DatagramFilter;
+import dev.grapevine.membership.Profile;
+import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketEnvironment;
+import dev.grapevine.stack.NodeSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -31,14 +30,15 @@ final class LoopbackCluster implements AutoCloseable {
     LoopbackCluster(GossipOptions options, long seed) throws IOException {
         this.options = options;
         random = new SplittableRandom(seed);
-        int count = Math.clamp(options.nodes() / NODES_PER_LOOP, 1, Runtime.getRuntime().availableProcessors());
+        int count = Math.clamp(
+                options.nodes() / NODES_PER_LOOP, 1, Runtime.getRuntime().availableProcessors());
         for (int i = 0; i < count; i++) loops.add(EventLoop.start("demo-loop-" + i));
     }
 
     /** Returns a builder for the next node, with the first node as its seed. */
     Grapevine.Builder nextBuilder() {
-        Grapevine.Builder builder =
-                Grapevine.builder("node-" + byAddress.size()).cluster("demo")
+        Grapevine.Builder builder = Grapevine.builder("node-" + byAddress.size())
+                .cluster("demo")
                 .profile(options.nodes() <= 200 && options.interval().toMillis() < 1_000 ? Profile.LOCAL : Profile.LAN)
                 .gossipMode(options.exchange())
                 .fanout(options.fanout())

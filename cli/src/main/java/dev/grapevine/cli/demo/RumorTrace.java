@@ -84,7 +84,8 @@ final class RumorTrace {
      * @param running the nodes to wait for
      * @param reachable the number of nodes that the theory is for
      */
-    RumorTrace(GossipOptions options, double loss, int origin, BitSet running, int reachable, @Nullable Summary theory) {
+    RumorTrace(
+            GossipOptions options, double loss, int origin, BitSet running, int reachable, @Nullable Summary theory) {
         this.options = options;
         this.loss = loss;
         this.origin = origin;
@@ -152,7 +153,9 @@ final class RumorTrace {
                 payloads,
                 theory == null
                         ? List.of()
-                        : Arrays.stream(theory.curve()).mapToObj(share -> share * reachable).toList(),
+                        : Arrays.stream(theory.curve())
+                                .mapToObj(share -> share * reachable)
+                                .toList(),
                 theory == null ? null : (Double) theory.rounds().mean(),
                 packets.stream().filter(packet -> packet.id() > afterPacket).toList());
     }

@@ -50,7 +50,8 @@ final class ShoppingCart {
         MultiValueMap.Read<String> read = carts.get(KEY.name());
         SortedSet<String> items = new TreeSet<>(added);
         for (String sibling : read.values()) items.addAll(List.of(sibling.split(SEPARATOR)));
-        if (!items.isEmpty()) carts.put(KEY.name(), String.join(SEPARATOR, items), read).join();
+        if (!items.isEmpty())
+            carts.put(KEY.name(), String.join(SEPARATOR, items), read).join();
     }
 
     /** Notes what a node has. Called on its event loop. */

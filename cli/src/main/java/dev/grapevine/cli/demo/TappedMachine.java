@@ -53,7 +53,8 @@ final class TappedMachine implements Machine {
                 case Effect.SendDatagram(Address to, ByteBuffer packet) -> {
                     if (tap.onPacket(to, rumorMessages(packet), input instanceof Input.Tick))
                         effects.add(new Effect.SendDatagram(
-                                to, effects.buffer(packet.remaining()).put(packet).flip()));
+                                to,
+                                effects.buffer(packet.remaining()).put(packet).flip()));
                 }
                 case Effect.Publish(Event event) -> {
                     tap.onEvent(event);

@@ -62,8 +62,8 @@ public final class UiCommand extends ManagementCommand {
         NodeClient first = address == null ? target.client() : target.client().at(address);
         RemoteCluster cluster = output.validated(() -> new RemoteCluster(first));
         RemoteClusterApi api = new RemoteClusterApi(cluster);
-        try (ApiServer server =
-                output.validated(() -> dashboard.withToken(token).listen(http, api.routes(!token.isEmpty(), isEncrypted)))) {
+        try (ApiServer server = output.validated(
+                () -> dashboard.withToken(token).listen(http, api.routes(!token.isEmpty(), isEncrypted)))) {
             String url = needsOwnToken ? server.address().replace("://", "://ui:" + token + "@") : server.address();
             String member = cluster.member();
             output.print(

@@ -47,7 +47,12 @@ public final class DashboardServer {
             AuthFilter.checkProtected(address, token, isOpen());
             AuthFilter.checkReadToken(token, setting("READ_TOKEN"));
             CertificateReloader tls = ApiServer.certificate(chain, key);
-            return new ApiServer(address, tls, new AuthFilter(token, setting("READ_TOKEN"), hostNames), routes, CONNECTIONS_PER_CLIENT);
+            return new ApiServer(
+                    address,
+                    tls,
+                    new AuthFilter(token, setting("READ_TOKEN"), hostNames),
+                    routes,
+                    CONNECTIONS_PER_CLIENT);
         } catch (BindException e) {
             throw new IOException(
                     "--http " + address.getHostString() + ":" + address.getPort() + " cannot be used: "

@@ -92,7 +92,8 @@ public final class InspectorApi {
                 snapshot.health().conditions());
         List<String> lines = new ArrayList<>(snapshot.warnings());
         lines.addAll(snapshot.notes());
-        return new ServerStatus(snapshot.system(), snapshot.source(), null, null, false, health, lines, true, null, null);
+        return new ServerStatus(
+                snapshot.system(), snapshot.source(), null, null, false, health, lines, true, null, null);
     }
 
     private static MemberEvidence evidence(InspectionSnapshot snapshot, MemberInfo member) {

@@ -1,12 +1,12 @@
 package dev.grapevine.inspect.node;
 
-import dev.grapevine.agent.api.RepairEndpoints;
 import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.route;
 
 import dev.grapevine.Service;
 import dev.grapevine.agent.api.DashboardEndpoints;
 import dev.grapevine.agent.api.ManagementEndpoints;
+import dev.grapevine.agent.api.RepairEndpoints;
 import dev.grapevine.agent.catalog.CatalogView;
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.Dashboard;
@@ -97,8 +97,8 @@ public final class RemoteClusterApi {
         return new ServerStatus(
                 "Grapevine",
                 health.member(),
- snapshot.source().cluster(),
- snapshot.source().address(),
+                snapshot.source().cluster(),
+                snapshot.source().address(),
                 false,
                 null,
                 health.reasons().stream().map(HealthReport.Reason::message).toList(),

@@ -1,11 +1,11 @@
 package dev.grapevine.node.health;
 
-import dev.grapevine.management.HistoryReport;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.Subscription;
 import dev.grapevine.core.Address;
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.node.tasks.PeriodicTask;
 import dev.grapevine.runtime.Driver;
 import java.time.Duration;

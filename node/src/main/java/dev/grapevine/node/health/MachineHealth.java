@@ -1,6 +1,5 @@
 package dev.grapevine.node.health;
 
-import dev.grapevine.swim.ProbeTotals;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Reason;
 import dev.grapevine.core.Address;
@@ -13,6 +12,7 @@ import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.StalenessTracker;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.Membership;
+import dev.grapevine.swim.ProbeTotals;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.transport.PathChanged;
 import dev.grapevine.transport.PathStatus;

@@ -1,6 +1,5 @@
 package dev.grapevine.node.management;
 
-import dev.grapevine.management.WritableReport;
 import static dev.grapevine.node.logging.OperatorLog.LOG;
 
 import dev.grapevine.Keyring;
@@ -13,6 +12,7 @@ import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.ManagementRequest.Selection;
 import dev.grapevine.management.Paging;
+import dev.grapevine.management.WritableReport;
 import dev.grapevine.management.WriteReport;
 import dev.grapevine.node.backup.LocalStateBackup;
 import dev.grapevine.node.health.HealthMonitor;

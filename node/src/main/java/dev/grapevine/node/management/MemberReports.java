@@ -1,13 +1,12 @@
 package dev.grapevine.node.management;
 
-import java.util.stream.Stream;
-import dev.grapevine.management.HistoryReport;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry;
 import dev.grapevine.core.Address;
 import dev.grapevine.management.CheckInfo;
 import dev.grapevine.management.HealthReport;
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.MembersReport;
 import dev.grapevine.management.OverviewReport;
@@ -27,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Reports the health of members, and the evidence for their status. */
 record MemberReports(
@@ -108,7 +108,8 @@ record MemberReports(
         if (memberList.find(member).isEmpty()) throw unknown(memberList, member);
         var answers = peers.ask(List.of(member), new PeerRequest.OwnHistory());
         HistoryReport report = answers.values().get(member);
-        if (report == null) throw ManagementException.refused(member + ": " + answers.errors().get(member));
+        if (report == null)
+            throw ManagementException.refused(member + ": " + answers.errors().get(member));
         return report;
     }
 

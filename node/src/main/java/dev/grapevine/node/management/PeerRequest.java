@@ -1,8 +1,8 @@
 package dev.grapevine.node.management;
 
-import dev.grapevine.management.HistoryReport;
 import dev.grapevine.management.CoordinationReport;
 import dev.grapevine.management.HealthReport;
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.management.KeysReport;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.Paging;
