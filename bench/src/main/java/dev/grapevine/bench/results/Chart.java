@@ -125,9 +125,8 @@ public final class Chart {
                 .xAxisTitle(axis)
                 .build();
         HorizontalBarStyler style = bars.getStyler();
-        style.setXAxisDecimalPattern("0.0×")
-                .setPlotGridHorizontalLinesVisible(false)
-                .setYAxisTickMarkSpacingHint(1);
+        style.setXAxisDecimalPattern("0.0×").setPlotGridHorizontalLinesVisible(false);
+        style.setXAxisTickMarkSpacingHint(30); // the names follow this hint too, and a larger one leaves some out
         style.setYAxisLabelAlignment(AxesChartStyler.TextAlignment.Right).setLocale(Locale.ROOT);
         style.setChartBackgroundColor(Color.WHITE)
                 .setLegendBorderColor(Color.WHITE)
