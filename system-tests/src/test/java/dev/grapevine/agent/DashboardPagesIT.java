@@ -11,6 +11,7 @@ import com.microsoft.playwright.options.LoadState;
 import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Service;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.ServerStatus;
 import dev.grapevine.coordination.Schedule;
@@ -27,10 +28,12 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -240,6 +243,35 @@ class DashboardPagesIT {
                     .join();
             page.click("#repair .primary");
             browser.awaitText("#repair", "has no key tea");
+        }
+    }
+
+    @Test
+    void aRunIsCancelledAServiceStopsAndAPageWithoutAServerClaimsNothing() {
+        try (DashboardScene scene = new DashboardScene(agents)) {
+            scene.group("orders-1")
+                    .jobs()
+                    .schedule("import", Schedule.fixedRate(Duration.ofDays(365)), run -> new CountDownLatch(1).await());
+            page.navigate(scene.agent.addresses().http() + "/#/jobs/import");
+            repair(".job", "Run now", "trigger job import");
+            browser.awaitText(".job h3", "running");
+            photograph("running-job");
+            repair(".job", "Cancel the run", "cancel job import");
+            browser.awaitText("#runs-0", "cancelled");
+
+            scene.node("web-3").services().register(Service.named("mail")).join();
+            page.click("nav a:text-is('Overview')");
+            browser.awaitText("#services", "mail");
+            scene.node("web-3").kill();
+            browser.awaitText("#health", "Service mail stopped");
+            awaitColor("#services tr:has-text('mail') .status", "color", RED);
+            awaitColor("#services tr:has-text('web') .status", "color", AMBER);
+            awaitColor("#members .failed", "color", RED);
+
+            scene.agent.close();
+            browser.awaitText("#error", "No updates");
+            PlaywrightAssertions.assertThat(page.locator("#graph + .legend")).hasText("○ health unknown");
+            photograph("no-server");
         }
     }
 

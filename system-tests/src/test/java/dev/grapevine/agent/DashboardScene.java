@@ -13,6 +13,7 @@ import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -83,11 +84,11 @@ final class DashboardScene implements AutoCloseable {
     }
 
     Grapevine node(String name) {
-        return nodes.get(name);
+        return Objects.requireNonNull(nodes.get(name));
     }
 
     Coordination group(String node) {
-        return groups.get(node);
+        return Objects.requireNonNull(groups.get(node));
     }
 
     @Override
