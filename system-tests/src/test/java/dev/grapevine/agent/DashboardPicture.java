@@ -12,16 +12,16 @@ public final class DashboardPicture {
         try (DashboardScene scene = new DashboardScene(new TestAgents());
                 Chromium browser = new Chromium()) {
             Page page = browser.page();
-            page.setViewportSize(1200, 500);
+            page.setViewportSize(1200, 545);
             page.navigate(scene.agent.addresses().http() + "/#/jobs");
             page.waitForSelector(".run.passing >> nth=2");
             scene.failsNextRun.set(true);
             page.waitForSelector(".job.is-healthy .run.failed");
             page.screenshot(new Page.ScreenshotOptions().setPath(directory.resolve("dashboard-jobs.png")));
 
-            page.setViewportSize(1200, 950);
+            page.setViewportSize(1200, 1000);
             page.click("nav a:text-is('Overview')");
-            page.waitForFunction("document.getElementById('traffic')?.dataset.samples > 10");
+            page.waitForSelector("#traffic:is([data-samples='12'], [data-samples='13'])");
             scene.node("web-3").kill();
             browser.awaitText("#findings", "web-3 has failed: it did not answer");
             browser.awaitText("#services", "2 of 3");

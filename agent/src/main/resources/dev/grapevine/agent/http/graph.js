@@ -46,7 +46,7 @@ function stylesheet(box, statuses, zoom) {
     { selector: 'node', style: { ...text, width: 16, height: 16, 'text-valign': 'bottom', 'text-margin-y': 3, 'text-wrap': 'wrap', 'overlay-opacity': 0 } },
     { selector: 'node[text]', style: { label: 'data(text)' } },
     { selector: 'node[?text]:childless', style: { 'z-index': 1 } },
-    { selector: 'edge', style: { width: 1.5, 'curve-style': 'unbundled-bezier', 'control-point-distances': SPACING * .8, 'target-arrow-shape': 'triangle', 'arrow-scale': .8, events: 'no' } },
+    { selector: 'edge', style: { width: 1.5, 'curve-style': 'unbundled-bezier', 'control-point-distances': -1.5 * SPACING, 'target-arrow-shape': 'triangle', 'arrow-scale': .8, events: 'no' } },
     { selector: 'edge[?isDashed]', style: { 'line-style': 'dashed' } },
     ...statuses.map(status => [status, color(status)]).flatMap(([status, color]) => [
       { selector: `node[status="${status}"]`, style: { shape: SHAPES[status] ?? 'ellipse', 'background-color': HOLLOW.includes(status) ? variable('--card') : color,

@@ -70,7 +70,8 @@ function card(job, index, isAlone) {
     h3(a({ href: href('jobs', job.name) }, job.name), status(level, word)),
     why && p({ class: 'why' }, why),
     facts({
-      'last run': last ? [status(last.status, last.text), last.lane && [' on ', memberLink(last.lane)], last.took && (last.outcome === 'running' ? ' for ' : ' in ') + last.took, ', ', moment(last.started)] : 'none yet',
+      'last run': last ? [moment(last.started)] : 'none yet',
+      outcome: last && [status(last.status, last.text), last.lane && [' on ', memberLink(last.lane)], last.took && (last.outcome === 'running' ? ' for ' : ' in ') + last.took],
       error: last?.status === 'failed' && word !== 'failing' && last.error,
       'next run': job.paused ? 'none while it is paused' : job.nextRun ? [moment(job.nextRun)] : 'none',
       retry: job.retries.slice(0, 1).map(moment),

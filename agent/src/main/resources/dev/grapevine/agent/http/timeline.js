@@ -18,7 +18,7 @@ export function Timeline({ runs, lanes, coming }) {
   const label = time => last - first > 864e5 ? new Date(time).toLocaleString() : new Date(time).toLocaleTimeString();
   const lane = (name, marks) => [div({ class: 'lane' }, name), div({ class: 'track', 'aria-hidden': true }, span({ class: 'now', style: { left: percent(now - first) } }),
     marks.map(({ start, millis = 0, status = 'coming', title }) =>
-      span({ class: 'run ' + status, title, style: { left: percent(start - first), width: percent(millis) } })))];
+      span({ class: 'run ' + status, title, style: { left: percent(start + millis / 2 - first), width: percent(millis) } })))];
   return div({ class: 'timeline' },
     div(), div({ class: 'axis', 'aria-hidden': true }, span({ class: 'now', style: { left: percent(now - first) } }, 'now')),
     lanes.map(name => lane(name ? memberLink(name) : 'skipped', runs.filter(run => run.lane === name))),
