@@ -8,9 +8,9 @@ enum Parameter {
     SIZE("bytes of a value or message", 16, 1 << 20, 128),
     KEYS("keys or counters", 1, 1 << 16, 128),
     TOPICS("topics", 1, 1 << 14, 1),
-    SUBSCRIBERS("subscribers on each other member", 1, 256, 1),
+    SUBSCRIBERS("subscribers on each other node", 1, 256, 1),
     CALLERS("calling threads", 1, 256, 4),
-    MEMBERS("members", 3, 48, 3);
+    MEMBERS("nodes", 3, 48, 3);
 
     final String label;
     /** Its value while another parameter is doubled. */

@@ -23,6 +23,6 @@ record Series(Parameter parameter, Operation operation, boolean hasDataDirectory
 
     @Override
     public String toString() {
-        return label() + ", " + parameter;
+        return label() + ", " + parameter.label;
     }
 }

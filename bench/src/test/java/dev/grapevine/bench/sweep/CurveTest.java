@@ -14,7 +14,7 @@ class CurveTest {
     void namesOnlyTheDoublingThatCostsTooMuch() {
         assertThat(Curve.measure(SERIES, members -> members == 3 ? 2500 : members == 6 ? 1000 : 390)
                         .problems())
-                .containsExactly("put, members 6 to 12: 2.56 times slower, from 1,000 to 390 a second");
+                .containsExactly("put, nodes 6 to 12: 2.56 times slower, from 1,000 to 390 a second");
     }
 
     @Test
@@ -31,7 +31,7 @@ class CurveTest {
             if (members == 6) throw new IOException("timed out");
             return 1000;
         });
-        assertThat(curve.problems()).containsExactly("put, members 6: failed: timed out");
+        assertThat(curve.problems()).containsExactly("put, nodes 6: failed: timed out");
         assertThat(curve.points().getLast().perSecond()).isEqualTo(1000);
     }
 }

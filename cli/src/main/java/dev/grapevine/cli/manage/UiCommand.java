@@ -36,7 +36,7 @@ public final class UiCommand extends ManagementCommand {
     @Parameters(
             paramLabel = "HOST[:PORT]",
             arity = "0..1",
-            description = "The gossip address of any member (default: --addr).")
+            description = "The gossip address of any node (default: --addr).")
     private @Nullable String address;
 
     @Option(
