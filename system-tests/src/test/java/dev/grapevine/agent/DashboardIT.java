@@ -62,7 +62,7 @@ class DashboardIT {
             browser.awaitText("#why", "suspect");
             page.goBack();
             page.goBack();
-            browser.awaitText("#problems", "b: the member has failed (affects 1 instance)");
+            browser.awaitText("#problems", "b: the node has failed (affects 1 instance)");
             browser.awaitText("#events", "web on b: maintenance began, new disk");
 
             a.close();
@@ -107,7 +107,7 @@ class DashboardIT {
             assertThat(page.locator("#keys a").allInnerTexts()).containsExactly("db", "web/");
 
             page.click("nav a:text-is('Network')");
-            browser.awaitText("#views-hint", "sees every member as alive");
+            browser.awaitText("#views-hint", "sees every node as alive");
             page.fill("#message input", "hello");
             page.press("#message input", "Enter");
             browser.awaitText("#delivery", "token");

@@ -23,7 +23,7 @@ public final class Figures {
             GossipPlots.write(images);
         }
         if (parts.contains("demo")) DemoPicture.write(images.resolve("demo.png"));
-        if (parts.contains("dashboard")) DashboardPicture.write(images.resolve("dashboard.png"));
+        if (parts.contains("dashboard")) DashboardPicture.write(images);
         System.out.println("written: " + String.join(", ", parts));
     }
 }

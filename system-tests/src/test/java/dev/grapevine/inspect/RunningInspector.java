@@ -29,7 +29,7 @@ public final class RunningInspector implements AutoCloseable {
         this(commandLine("inspect", arguments, "--interval=200ms", "--json"), false);
     }
 
-    static RunningInspector ui(String... arguments) {
+    public static RunningInspector ui(String... arguments) {
         return new RunningInspector(commandLine("ui", arguments), true);
     }
 

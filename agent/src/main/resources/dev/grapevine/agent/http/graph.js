@@ -5,12 +5,12 @@ const { useEffect, useRef } = preactHooks;
 const { div, p } = elements;
 
 const SPACING = 30; // between neighbors, in the drawing's own units
-const MAX_LABELED = 24; // more nodes fill a disc instead of a circle, where labels would overlap
+export const MAX_LABELED = 24; // more nodes fill a disc instead of a circle, where labels would overlap
 const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
 const NO_EDGES = [];
 
 /** A status has a shape as well as a color. The others are discs. */
-const SHAPES = { suspect: 'triangle', failed: 'diamond' };
+const SHAPES = { suspect: 'triangle', failed: 'diamond', stopped: 'diamond', degraded: 'rectangle', down: 'rectangle' };
 const HOLLOW = ['unknown', 'uninformed', 'left', 'replaced'];
 
 /** Returns where the nodes of one group lie around the origin: on a circle, or like the seeds of a sunflower. */
@@ -34,18 +34,19 @@ function layout(nodes, box) {
     group.map((node, i) => [node.id, { x: points[i].x + cell * (g % columns), y: points[i].y + cell * Math.floor(g / columns) }])));
 }
 
-/** Takes the colors from the page's style sheets, in which each status is a class. */
-function stylesheet(box, statuses) {
+/** Takes the colors from the page's style sheets, in which each status is a class. Text stays readable at any zoom. */
+function stylesheet(box, statuses, zoom) {
   const variable = name => getComputedStyle(box).getPropertyValue(name);
   function color(status) {
     const probe = box.appendChild(Object.assign(document.createElement('span'), { className: status }));
     try { return getComputedStyle(probe).color; } finally { probe.remove(); }
   }
-  const text = { color: variable('--ink'), 'font-size': 10, 'font-family': getComputedStyle(box).fontFamily, 'text-outline-color': variable('--card'), 'text-outline-width': 2 };
+  const text = { color: variable('--ink'), 'font-size': Math.max(10, 11 / zoom), 'font-family': getComputedStyle(box).fontFamily, 'text-outline-color': variable('--card'), 'text-outline-width': 2 };
   return [
     { selector: 'node', style: { ...text, width: 16, height: 16, 'text-valign': 'bottom', 'text-margin-y': 3, 'text-wrap': 'wrap', 'overlay-opacity': 0 } },
     { selector: 'node[text]', style: { label: 'data(text)' } },
-    { selector: 'edge', style: { width: 1.5, 'curve-style': 'bezier', 'target-arrow-shape': 'triangle', 'arrow-scale': .8, events: 'no' } },
+    { selector: 'node[?text]:childless', style: { 'z-index': 1 } },
+    { selector: 'edge', style: { width: 1.5, 'curve-style': 'unbundled-bezier', 'control-point-distances': -1.5 * SPACING, 'target-arrow-shape': 'triangle', 'arrow-scale': .8, events: 'no' } },
     { selector: 'edge[?isDashed]', style: { 'line-style': 'dashed' } },
     ...statuses.map(status => [status, color(status)]).flatMap(([status, color]) => [
       { selector: `node[status="${status}"]`, style: { shape: SHAPES[status] ?? 'ellipse', 'background-color': HOLLOW.includes(status) ? variable('--card') : color,
@@ -53,7 +54,7 @@ function stylesheet(box, statuses) {
       { selector: `edge[status="${status}"]`, style: { 'line-color': color, 'target-arrow-color': color } }]),
     { selector: 'node[?isSelected]', style: { 'outline-width': 2.5, 'outline-offset': 3, 'outline-color': variable('--a'), 'z-index': 1 } },
     { selector: ':parent', style: { shape: 'round-rectangle', 'background-opacity': 0, 'border-color': variable('--dim'), 'border-width': .6, padding: 14,
-      'text-valign': 'top', 'text-margin-y': -4, 'font-size': 12, 'font-weight': 600, events: 'no' } },
+      'text-valign': 'top', 'text-margin-y': -4, 'font-size': Math.max(12, 12 / zoom), 'font-weight': 600, events: 'no' } },
   ];
 }
 
@@ -75,7 +76,8 @@ function reconcile(cy, wanted) {
  * The drawing of a cluster.
  *
  * nodes: { id, status, group, label, note }. The status is a class of the style sheets. A group is drawn as a box, the label
- *   defaults to the id, and the note is a second line, which is shown however many nodes there are.
+ *   defaults to the id, and the note is a second line, which is shown however many nodes there are. So is the label if `isNamed` is set.
+ *   A `description` puts the status into words.
  * edges: arrows { from, to, status, isDashed }.
  * selected: the id of the node that has a ring around it. The arrow keys move it through `onMove`, if given.
  * onSelect: gets the id of a node that was clicked, or chosen with the arrow keys and Enter.
@@ -98,8 +100,10 @@ export function Graph({ id, label, nodes, edges = NO_EDGES, selected, onSelect, 
       const positions = layout(drawing.nodes, box.current);
       cy.resize().nodes('[name]').positions(node => positions.get(node.data('name')));
       cy.fit(undefined, 16);
+      drawing.paint();
+      cy.fit(undefined, 16); // the size of the text has changed
     };
-    drawing.paint = () => cy.style(stylesheet(box.current, drawing.statuses));
+    drawing.paint = () => cy.style(stylesheet(box.current, drawing.statuses ?? [], cy.zoom()));
     if (handle) handle.current = { position: name => cy.getElementById('n' + name).renderedPosition(), zoom: () => cy.zoom() };
     const resizes = new ResizeObserver(drawing.place);
     const scheme = matchMedia('(prefers-color-scheme: dark)');
@@ -108,7 +112,7 @@ export function Graph({ id, label, nodes, edges = NO_EDGES, selected, onSelect, 
     return () => { resizes.disconnect(); scheme.removeEventListener('change', drawing.paint); cy.destroy(); };
   }, []);
 
-  const title = node => [node.label ?? node.id, node.status, node.note].filter(Boolean).join(', ');
+  const title = node => [node.label ?? node.id, node.description ?? node.status, node.note].filter(Boolean).join(', ');
   useEffect(() => {
     const known = new Set(nodes.map(node => node.id));
     const statuses = [...new Set([...drawing.statuses ?? [], ...[...nodes, ...edges].map(element => element.status)])];
@@ -116,7 +120,7 @@ export function Graph({ id, label, nodes, edges = NO_EDGES, selected, onSelect, 
     reconcile(drawing.cy, [
       ...[...new Set(nodes.map(node => node.group))].filter(Boolean).map(group => ({ id: 'g' + group, text: group })),
       ...nodes.map(node => ({ id: 'n' + node.id, name: node.id, parent: node.group ? 'g' + node.group : undefined, status: node.status, title: title(node),
-        isSelected: node === current, text: [(nodes.length <= MAX_LABELED || node === current) && (node.label ?? node.id), node.note].filter(Boolean).join('\n') })),
+        isSelected: node === current, text: [(nodes.length <= MAX_LABELED || node.isNamed || node === current) && (node.label ?? node.id), node.note].filter(Boolean).join('\n') })),
       ...edges.filter(({ from, to }) => known.has(from) && known.has(to)).map(({ from, to, status, isDashed = false }) =>
         ({ id: 'e' + JSON.stringify([from, to, status, isDashed]), source: 'n' + from, target: 'n' + to, status, isDashed }))]);
     const places = JSON.stringify(nodes.map(node => [node.id, node.group]));

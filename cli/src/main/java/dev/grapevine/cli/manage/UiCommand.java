@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
         name = "ui",
         description = {
             "Serve the dashboard of a cluster, without joining it.",
-            "With a key or a certificate the dashboard needs a token: GRAPEVINE_HTTP_TOKEN, or a random one in the URL that is printed."
+            "With a key or a certificate the dashboard needs a token: GRAPEVINE_HTTP_TOKEN, or a random one in the URL that is printed.",
+            "It has buttons for repairs if the node allows management writes. GRAPEVINE_HTTP_READ_TOKEN is a second token, which cannot use them."
         },
         modelTransformer = Output.WithoutReport.class,
         footer = {
@@ -35,7 +36,7 @@ public final class UiCommand extends ManagementCommand {
     @Parameters(
             paramLabel = "HOST[:PORT]",
             arity = "0..1",
-            description = "The gossip address of any member (default: --addr).")
+            description = "The gossip address of any node (default: --addr).")
     private @Nullable String address;
 
     @Option(
@@ -61,8 +62,8 @@ public final class UiCommand extends ManagementCommand {
         NodeClient first = address == null ? target.client() : target.client().at(address);
         RemoteCluster cluster = output.validated(() -> new RemoteCluster(first));
         RemoteClusterApi api = new RemoteClusterApi(cluster);
-        try (ApiServer server =
-                output.validated(() -> dashboard.withToken(token).listen(http, api.routes(!token.isEmpty())))) {
+        try (ApiServer server = output.validated(
+                () -> dashboard.withToken(token).listen(http, api.routes(!token.isEmpty(), isEncrypted)))) {
             String url = needsOwnToken ? server.address().replace("://", "://ui:" + token + "@") : server.address();
             String member = cluster.member();
             output.print(

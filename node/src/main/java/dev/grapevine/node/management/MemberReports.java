@@ -6,6 +6,7 @@ import dev.grapevine.ServiceRegistry;
 import dev.grapevine.core.Address;
 import dev.grapevine.management.CheckInfo;
 import dev.grapevine.management.HealthReport;
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.MembersReport;
 import dev.grapevine.management.OverviewReport;
@@ -25,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Reports the health of members, and the evidence for their status. */
 record MemberReports(
@@ -86,7 +88,29 @@ record MemberReports(
                 member.tags().asMap(),
                 describe(services.get().nodeChecks(member.name())),
                 evidence.isEmpty() ? "" : evidence.getLast().describe(),
-                member.status() == Status.FAILED ? successors.getOrDefault(member.name(), "") : "");
+                member.status() == Status.FAILED ? successors.getOrDefault(member.name(), "") : "",
+                suspectedBy(member, evidence));
+    }
+
+    /** Every node soon lists a suspect as such, but only the reporters and confirmers have probed it. */
+    private static List<String> suspectedBy(Member member, List<Evidence> evidence) {
+        return evidence.reversed().stream()
+                .takeWhile(item -> item.status() == Status.SUSPECT || item.status() == Status.FAILED)
+                .flatMap(item -> Stream.concat(Stream.of(item.source()), item.confirmers().stream()))
+                .filter(name -> !name.isEmpty() && !name.equals(member.name()))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    HistoryReport history(String member) {
+        if (member.isEmpty()) return health.history();
+        if (memberList.find(member).isEmpty()) throw unknown(memberList, member);
+        var answers = peers.ask(List.of(member), new PeerRequest.OwnHistory());
+        HistoryReport report = answers.values().get(member);
+        if (report == null)
+            throw ManagementException.refused(member + ": " + answers.errors().get(member));
+        return report;
     }
 
     OverviewReport overview(String memberName, Address bound, Map<String, Long> metrics) {

@@ -2,6 +2,7 @@ package dev.grapevine.node.management;
 
 import dev.grapevine.management.CoordinationReport;
 import dev.grapevine.management.HealthReport;
+import dev.grapevine.management.HistoryReport;
 import dev.grapevine.management.KeysReport;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.Paging;
@@ -17,6 +18,8 @@ sealed interface PeerRequest<R extends Record> {
     record Done() {}
 
     record OwnHealth() implements PeerRequest<HealthReport.MemberHealth> {}
+
+    record OwnHistory() implements PeerRequest<HistoryReport> {}
 
     record OwnEvidence(String member) implements PeerRequest<MemberReports.Account> {}
 
