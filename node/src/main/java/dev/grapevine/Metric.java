@@ -115,10 +115,10 @@ public enum Metric {
     ARBITER_CALLS(Type.TIMER, "Calls of the arbiter", "ring", "outcome"),
 
     // Services and caches
-    SERVICE_INSTANCES(Type.GAUGE, "Instances of a service that this node knows, in any health", "service_name"),
+    SERVICE_INSTANCES(Type.GAUGE, "Service instances that this node knows, in any health", "service_name"),
     SERVICE_LOCAL_INSTANCES(
             Type.GAUGE,
-            "Instances that this process has registered, by the result of their own checks",
+            "Service instances that this process has registered, by the result of their own checks",
             "service_name",
             "health"),
     SERVICE_REGISTRATIONS(Type.TIMER, "Registrations and updates of this node's services", "outcome"),

@@ -39,7 +39,7 @@ class GlossaryTest {
     @Test
     void aCopyOfTheServiceIsAlwaysCalledANode() {
         Pattern otherWord = Pattern.compile(
-                "(?i)(?<![\\w-])(members?(?! lists?)|(?<!service )instances?|(two|three|five|\\d+) replicas of (a|the|your) (service|application))(?![\\w-])");
+                "(?i)(?<![\\w-])((?<!grapevine )members?(?! lists?)|(?<!service )instances?|replicas of (a|the|your) (service|application))(?![\\w-])");
 
         assertThat(Page.ALL.stream()
                         .filter(page -> page.path().toString().matches("README.md|(docs|deploy|examples)/.*"))
