@@ -113,7 +113,7 @@ public final class DemoCommand implements Callable<Integer> {
     private @Nullable Path directory;
 
     @Spec
-    private CommandSpec spec;
+    private CommandSpec spec = CommandSpec.create();
 
     @Mixin
     private Output.Seeded output = new Output.Seeded();
