@@ -155,7 +155,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
      *
      * @param affected the names of rings, collections, topics, handlers, services, caches or peers, sorted; empty if it
      *     concerns this node as a whole
-     * @param since when this node noticed a fault of this kind, on its own clock
+     * @param since when this node noticed this fault, on its own clock; the earliest such time of those affected
      * @param message the cause and the remedy, in one line
      * @param command what an operator should run next. Words in capitals are placeholders
      */

@@ -38,6 +38,7 @@ public final class Coordination {
 
     private final GroupRunner runner;
     private final Jobs jobs;
+    private final GroupHealth health;
     private final Election.Registry elections = new Election.Registry();
     private final LimiterStatistics statistics = new LimiterStatistics();
     private volatile boolean isApplicationReady = true;
@@ -48,7 +49,8 @@ public final class Coordination {
         runner.start();
         node.onHealthCheck(statistics);
         node.onHealthCheck(new DefinitionCheck(runner, jobs, statistics));
-        node.onHealthCheck(new GroupHealth(runner, jobs, this::updateReadiness));
+        health = new GroupHealth(runner, jobs, this::updateReadiness);
+        node.onHealthCheck(health);
     }
 
     /**
@@ -70,7 +72,7 @@ public final class Coordination {
     }
 
     private GroupExtension asExtension() {
-        return new GroupExtension(this, runner, statistics);
+        return new GroupExtension(this, runner, statistics, health);
     }
 
     /** Returns the group's name. */

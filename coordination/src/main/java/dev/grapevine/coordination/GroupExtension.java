@@ -1,12 +1,15 @@
 package dev.grapevine.coordination;
 
 import dev.grapevine.Meters;
+import dev.grapevine.NodeHealth;
+import dev.grapevine.coordination.engine.JobRecord;
 import dev.grapevine.coordination.engine.LockClient;
 import dev.grapevine.management.CoordinationReport;
 import dev.grapevine.management.CoordinationReport.JobInfo;
 import dev.grapevine.management.CoordinationReport.LockInfo;
 import dev.grapevine.management.CoordinationReport.RunInfo;
 import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.membership.Member;
 import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.runtime.ManagedGroup;
 import java.time.Instant;
@@ -15,7 +18,7 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
 /** A group as its node sees it: something that finishes before a leave, and answers operators. */
-record GroupExtension(Coordination group, GroupRunner runner, LimiterStatistics limiters)
+record GroupExtension(Coordination group, GroupRunner runner, LimiterStatistics limiters, GroupHealth health)
         implements ExtensionHost.Extension, ManagedGroup {
     @Override
     public CompletableFuture<?> beforeLeave() {
@@ -45,7 +48,7 @@ record GroupExtension(Coordination group, GroupRunner runner, LimiterStatistics 
     @Override
     public List<? extends CoordinationReport.Row> rows(CoordinationReport.Part part) {
         return switch (part) {
-            case JOBS -> group.jobs().list().stream().map(this::describe).toList();
+            case JOBS -> jobs();
             case LOCKS ->
                 runner.apply(machine -> machine.locks().uses()).entrySet().stream()
                         .map(lock -> describe(lock.getKey(), lock.getValue()))
@@ -58,28 +61,58 @@ record GroupExtension(Coordination group, GroupRunner runner, LimiterStatistics 
         return new LockInfo(name(), lock, runner.node.name(), use.token(), use.heldNanos() / 1_000_000, use.waiters());
     }
 
-    private JobInfo describe(JobStatus job) {
+    private List<JobInfo> jobs() {
+        record Copy(JobStatus job, JobRecord record) {}
+        List<Copy> copies = runner.apply(machine -> machine.jobs().records().entrySet().stream()
+                .map(job -> new Copy(
+                        JobStatus.of(
+                                job.getKey(), job.getValue(), machine.jobs().control(job.getKey())),
+                        job.getValue()))
+                .toList());
+        return copies.stream().map(copy -> describe(copy.job, copy.record)).toList();
+    }
+
+    private JobInfo describe(JobStatus job, JobRecord record) {
+        String self = runner.node.name();
+        boolean isOwn = group.jobs().has(job.name());
+        boolean isRunnerGone = record.isRunning()
+                && runner.node
+                        .member(job.runs().getFirst().member())
+                        .filter(Member::isLive)
+                        .isEmpty();
+        List<NodeHealth.Reason> faults = health.reasons().stream()
+                .filter(reason -> reason.affected().contains(job.name()))
+                .toList();
+        JobCondition condition = runner.ring
+                .unavailableReason()
+                .map(JobCondition::stopped)
+                .orElseGet(() -> JobCondition.of(new JobCondition.Facts(
+                        self, record, isOwn, job.isPaused(), isRunnerGone, faults, runner.driver.epochMillis())));
         return new JobInfo(
                 name(),
                 job.name(),
                 job.schedule(),
                 job.isPaused(),
-                group.jobs().has(job.name()) ? List.of(runner.node.name()) : List.of(),
+                isOwn ? List.of(self) : List.of(),
                 job.nextRun().map(Instant::toString).orElse(""),
                 job.retries().stream().map(Instant::toString).toList(),
-                job.runs().stream().map(GroupExtension::describeRun).toList());
+                job.runs().stream().map(run -> describeRun(run, isRunnerGone)).toList(),
+                condition.status(),
+                condition.explanation());
     }
 
-    private static RunInfo describeRun(JobStatus.Run run) {
+    private static RunInfo describeRun(JobStatus.Run run, boolean isRunnerGone) {
         return new RunInfo(
                 run.scheduledTime().toString(),
                 run.attempt(),
                 run.isTriggered(),
                 run.member(),
                 run.fencingToken(),
-                run.started().toString(),
+                (run.outcome() == JobStatus.Outcome.SKIPPED ? run.scheduledTime() : run.started()).toString(),
                 run.duration().toMillis(),
-                run.outcome().name().toLowerCase(Locale.ROOT),
+                run.outcome() == JobStatus.Outcome.RUNNING && isRunnerGone
+                        ? "unknown"
+                        : run.outcome().name().toLowerCase(Locale.ROOT),
                 run.error());
     }
 

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -36,6 +37,7 @@ final class GroupHealth implements NodeHealth.Check {
     @Override
     public void onSecond() {
         List<NodeHealth.Reason> found = runner.apply(this::find);
+        findStall().ifPresent(found::add);
         Map<String, String> writers = runner.apply(machine -> machine.jobs().goneWriters());
         crashed.retainAll(writers.values());
         for (String member : new TreeSet<>(writers.values()))
@@ -52,6 +54,27 @@ final class GroupHealth implements NodeHealth.Check {
         reasons = found;
     }
 
+    /** A group without a lease keeps its last members, also those that are gone. It then waits for its ring, which says why. */
+    private Optional<NodeHealth.Reason> findStall() {
+        boolean hasLease = runner.apply(GroupMachine::hasLease);
+        List<String> silent = runner.apply(GroupMachine::silentMembers).stream()
+                .filter(name -> hasLease || isListed(name))
+                .toList();
+        if (silent.isEmpty()) return Optional.empty();
+        return Optional.of(new NodeHealth.Reason(
+                NodeHealth.Kind.COORDINATION_STALLED,
+                silent,
+                "the locks, jobs and rate limits of group " + runner.group + " wait for " + String.join(", ", silent)
+                        + ": check the network and their health"));
+    }
+
+    private boolean isListed(String name) {
+        return runner.node
+                .member(name)
+                .filter(member -> member.status() != Status.LEFT)
+                .isPresent();
+    }
+
     /** If a member has left, or a successor or an operator has ended it, then its jobs may have been retired. */
     private void noteEnd(Member member) {
         boolean hasCrashed = member.status() == Status.FAILED;
@@ -66,13 +89,6 @@ final class GroupHealth implements NodeHealth.Check {
     private List<NodeHealth.Reason> find(GroupMachine machine) {
         everySecond.accept(machine);
         List<NodeHealth.Reason> found = new ArrayList<>();
-        List<String> silent = machine.silentMembers();
-        if (!silent.isEmpty())
-            found.add(new NodeHealth.Reason(
-                    NodeHealth.Kind.COORDINATION_STALLED,
-                    silent,
-                    "the locks, jobs and rate limits of group " + runner.group + " wait for "
-                            + String.join(", ", silent) + ": check the network and their health"));
         jobs.own().stream()
                 .filter(job -> !job.storeError().isEmpty())
                 .findFirst()

@@ -61,13 +61,11 @@ final class LimiterStatistics implements NodeHealth.Check {
         return counts;
     }
 
-    void add(String limiter, RateLimit limit, ChargeResult result, boolean isFallback) {
+    void add(String limiter, RateLimit limit, ChargeResult result, boolean isAllowed, boolean isFallback) {
         long now = seconds.get();
         Counts counts = use(limiter, limit);
-        if (!isFallback) {
-            (result.waitNanos() == 0 ? counts.allowed : counts.denied).increment();
-            return;
-        }
+        (isAllowed ? counts.allowed : counts.denied).increment();
+        if (!isFallback) return;
         counts.fallbacks.increment();
         Outage before = outageOf(counts);
         counts.outage = new Outage(before == null ? now : before.firstSecond, now, result.equals(ChargeResult.NO_ROOM));
@@ -76,6 +74,13 @@ final class LimiterStatistics implements NodeHealth.Check {
     private @Nullable Outage outageOf(Counts counts) {
         Outage last = counts.outage;
         return last != null && seconds.get() - last.lastSecond <= MAX_GAP_SECONDS ? last : null;
+    }
+
+    private @Nullable Outage longOutageOf(Counts counts) {
+        Outage outage = outageOf(counts);
+        return outage != null && outage.lastSecond - outage.firstSecond >= GroupHealth.STALL.toSeconds()
+                ? outage
+                : null;
     }
 
     @Override
@@ -88,8 +93,8 @@ final class LimiterStatistics implements NodeHealth.Check {
     public List<NodeHealth.Reason> reasons() {
         List<NodeHealth.Reason> reasons = new ArrayList<>();
         byName.forEach((limiter, counts) -> {
-            Outage outage = outageOf(counts);
-            if (outage == null || outage.lastSecond - outage.firstSecond < GroupHealth.STALL.toSeconds()) return;
+            Outage outage = longOutageOf(counts);
+            if (outage == null) return;
             String cause = outage.lacksMemory
                     ? "a member has no memory for more keys: add heap or replicas, or shorten the period"
                     : "the owners of keys do not respond in time, or this member has no lease";
@@ -113,7 +118,10 @@ final class LimiterStatistics implements NodeHealth.Check {
                 counts.limit.toString(),
                 counts.allowed.sum(),
                 counts.denied.sum(),
-                counts.fallbacks.sum())));
+                counts.fallbacks.sum(),
+                longOutageOf(counts) == null
+                        ? "working"
+                        : counts.limit.failsOpen() ? "failing_open" : "failing_closed")));
         return rows;
     }
 }

@@ -92,7 +92,7 @@ public final class RateLimiter {
         boolean isDecided = result.remaining() >= 0;
         boolean isFallback = !isDecided || isNotFromOwner && runner.ring.isExclusive(); // otherwise no owner is exact
         boolean isAllowed = isDecided ? result.waitNanos() == 0 : limit.failsOpen();
-        statistics.add(name, limit, result, isFallback);
+        statistics.add(name, limit, result, isAllowed, isFallback);
         if (isFallback) count(isAllowed ? "fallback_allowed" : "fallback_denied");
         else count(isAllowed ? "allowed" : "denied");
         Duration retryAfter = isDecided || isAllowed ? Duration.ofNanos(result.waitNanos()) : limit.timeout();

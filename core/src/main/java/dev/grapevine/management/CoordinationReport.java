@@ -38,6 +38,10 @@ public record CoordinationReport(
      * @param nextRun empty for none
      * @param retries when the pending ones are due
      * @param runs the latest first
+     * @param status the first that applies of {@code stopped} (its group has), {@code stuck}, {@code paused}, {@code overdue}, {@code no_node},
+     *     {@code failing}, {@code running_late}, {@code running}, {@code unknown} (the member of its run is gone), {@code skipped}, {@code late},
+     *     {@code retrying}, {@code not_run_yet} and {@code on_schedule}. While a run is under way, a job is not paused or overdue
+     * @param explanation of the status, as a sentence about this job alone; empty if it needs none
      */
     public record JobInfo(
             String group,
@@ -47,13 +51,17 @@ public record CoordinationReport(
             List<String> members,
             String nextRun,
             List<String> retries,
-            List<RunInfo> runs)
+            List<RunInfo> runs,
+            String status,
+            String explanation)
             implements Row {}
 
     /**
      * One run of a job.
      *
-     * @param outcome {@code running}, {@code succeeded}, {@code failed}, {@code lost}, {@code timed_out}, {@code cancelled} or {@code skipped}
+     * @param started for a run that was skipped, when it should have
+     * @param outcome {@code running}, {@code succeeded}, {@code failed}, {@code lost}, {@code timed_out}, {@code cancelled} or {@code skipped};
+     *     {@code unknown} if its member is gone, and the group has not recorded its end
      */
     public record RunInfo(
             String scheduled,
@@ -75,8 +83,20 @@ public record CoordinationReport(
     public record LockInfo(String group, String name, String member, long token, long heldMillis, int waiters)
             implements Row {}
 
-    /** One member's decisions, since the limiter was last idle there for ten minutes. */
+    /**
+     * One member's decisions, since the limiter was last idle there for ten minutes. Each is either allowed or denied.
+     *
+     * @param fallbacks how many of the allowed and the denied ones were made without the key's owner
+     * @param status {@code working}; after 20 s of fallbacks {@code failing_open} or {@code failing_closed}
+     */
     public record LimiterInfo(
-            String group, String name, String member, String limit, long allowed, long denied, long fallbacks)
+            String group,
+            String name,
+            String member,
+            String limit,
+            long allowed,
+            long denied,
+            long fallbacks,
+            String status)
             implements Row {}
 }

@@ -30,7 +30,21 @@ public record RingsReport(String node, List<RingInfo> rings, Map<String, String>
             double ownedShare,
             List<RingMember> members,
             List<String> problems,
-            Map<String, Long> keyOwners) {}
+            Map<String, Long> keyOwners) {
+        /** Returns how many more members must be live before it can start again without an arbiter: a majority of its normal size. */
+        public int lackingMembers() {
+            int live = members.size() - absentMembers().size();
+            return expected == 0 ? 0 : Math.max(0, expected / 2 + 1 - live);
+        }
+
+        /** Returns the names of its members that are not live. */
+        public List<String> absentMembers() {
+            return members.stream()
+                    .filter(member -> !List.of("alive", "suspect").contains(member.status()))
+                    .map(RingMember::name)
+                    .toList();
+        }
+    }
 
     /**
      * A member that takes part in a ring, or that the ring still counts on.

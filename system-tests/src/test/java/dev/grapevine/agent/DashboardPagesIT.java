@@ -2,6 +2,7 @@ package dev.grapevine.agent;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.LocatorAssertions;
@@ -14,6 +15,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.ServerStatus;
+import dev.grapevine.coordination.RateLimit;
+import dev.grapevine.coordination.RateLimiter;
 import dev.grapevine.coordination.Schedule;
 import dev.grapevine.inspect.RunningInspector;
 import dev.grapevine.management.Management;
@@ -117,6 +120,17 @@ class DashboardPagesIT {
             page.click("nav a:text-is('Jobs')");
             browser.awaitText(".job:has-text('invoices')", "Its group has stopped");
             photographAll(origin, "stopped");
+            RateLimiter payments = scene.group("orders-1")
+                    .rateLimiter("payments", RateLimit.of(1000, ofSeconds(1)).failClosed());
+            page.navigate(origin + "/#/limits");
+            await().atMost(ofSeconds(60))
+                    .pollInSameThread()
+                    .until(() -> !payments.tryAcquire("ann").join().isAllowed()
+                            && page.locator(".limiter.is-stopped:has-text('failing closed')")
+                                            .count()
+                                    == 1);
+            awaitColor(".reason:has-text('RATE_LIMIT_FAILING')", "border-left-color", RED);
+            photograph("failing-closed");
             assertThat(requests).isNotEmpty().allMatch(url -> url.startsWith(origin + "/") || url.startsWith("data:"));
         }
     }

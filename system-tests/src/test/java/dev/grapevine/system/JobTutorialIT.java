@@ -58,7 +58,7 @@ class JobTutorialIT {
         String successor = reports().getLast().node();
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(jobs(ports.get(successor)))
-                        .containsPattern("reports +report +every 5s .* succeeded on (?!" + killed + ")"));
+                        .containsPattern("reports +report .* every 5s .* succeeded on (?!" + killed + ")"));
         assertThat(reports()).extracting(Report::time).doesNotHaveDuplicates();
     }
 

@@ -5,7 +5,7 @@ import { useReport } from './reports.js';
 const { useContext, useMemo } = preactHooks;
 
 /** Reasons about work that only one node does at a time, so that no other makes up for it. */
-const STOPS_THE_CLUSTER = ['JOB_OVERDUE', 'JOB_STUCK', 'JOB_FAILING', 'LOCK_STUCK'];
+const STOPS_THE_CLUSTER = ['JOB_STUCK', 'LOCK_STUCK'];
 
 /** Reasons with which one node cannot do some work. The work has stopped once all nodes report that. */
 const STOPS_A_NODE = ['CLOSED', 'EVENT_LOOP_STALLED', 'NAME_CONFLICT', 'NOT_JOINED', 'ISOLATED', 'STATE_OVERFLOW', 'QUORUM_LOST',
@@ -15,14 +15,23 @@ const STOPS_A_NODE = ['CLOSED', 'EVENT_LOOP_STALLED', 'NAME_CONFLICT', 'NOT_JOIN
 export const serviceStatus = ({ passing, warning, critical }) =>
   passing + warning === 0 ? critical ? 'stopped' : 'unknown' : warning + critical ? 'degraded' : 'healthy';
 
+const JOB_STATUSES = { stopped: 'stopped', stuck: 'stopped', overdue: 'stopped', failing: 'stopped', skipped: 'stopped',
+  paused: 'warning', running_late: 'warning', late: 'warning', retrying: 'warning', running: 'active', on_schedule: 'healthy' };
+export const jobStatus = job => JOB_STATUSES[job.status] ?? 'unknown';
+export const limiterStatus = use => ({ failing_closed: 'stopped', failing_open: 'degraded' })[use.status] ?? 'unknown';
+
+/** Reasons that do not say whether work has stopped, and the report that does. */
+const EXPLAINED_BY = { JOB_OVERDUE: 'jobs', JOB_FAILING: 'jobs', RATE_LIMIT_FAILING: 'limits' };
+
 /** Returns each fault once, with the nodes that report it: the worst first, and then the oldest, which may have caused the others. */
-function faults(answers, stoppedRings) {
+function faults(answers, stoppedRings, stoppedWork) {
   const reports = answers.flatMap(({ member, reasons }) => reasons.map(reason => ({ ...reason, member })))
     .sort((x, y) => Date.parse(x.since) - Date.parse(y.since));
   const byKind = Map.groupBy(reports, report => report.kind);
   const isEverywhere = (kind, affected) => byKind.get(kind).length === answers.length
     && byKind.get(kind).every(other => !affected.length || other.affected.includes(affected[0]));
   const hasStopped = ({ kind, affected }) => kind === 'RING_UNAVAILABLE' ? stoppedRings.some(ring => affected.includes(ring.name))
+    : kind in EXPLAINED_BY ? stoppedWork[EXPLAINED_BY[kind]].some(({ name }) => affected.includes(name))
     : STOPS_THE_CLUSTER.includes(kind) || STOPS_A_NODE.includes(kind) && isEverywhere(kind, affected);
   // Messages that differ only in their figures have the same cause.
   return [...Map.groupBy(reports, ({ kind, affected, message }) => JSON.stringify([kind, affected, message.replace(/\d+/g, '')]))]
@@ -30,9 +39,10 @@ function faults(answers, stoppedRings) {
     .sort((x, y) => (y.status === 'stopped') - (x.status === 'stopped'));
 }
 
-function assess(answers = [], members = [], services = [], rings = []) {
+function assess(answers = [], members = [], services = [], rings = [], jobs = [], limiters = []) {
   const stoppedRings = rings.filter(ring => ring.status === 'stopped');
-  const found = faults(answers, stoppedRings);
+  const found = faults(answers, stoppedRings,
+    { jobs: jobs.filter(job => jobStatus(job) === 'stopped'), limits: limiters.filter(use => limiterStatus(use) === 'stopped') });
   const stopped = found.filter(fault => fault.status === 'stopped');
   const stoppedServices = new Set(services.filter(service => serviceStatus(service.counts) === 'stopped').map(service => service.name));
   return {
@@ -53,7 +63,11 @@ export function useAssessment({ health, members, summary }) {
   const needsRings = health.data?.members.some(answer => answer.reasons.some(reason => reason.kind === 'RING_UNAVAILABLE'));
   const { data } = useReport(needsRings && 'rings', {}, members);
   const rings = needsRings ? data?.rings : undefined;
-  return useMemo(() => assess(health.data?.members, members.data, summary.data?.services, rings), [health.data, members.data, summary.data, rings]);
+  const needs = report => health.data?.members.some(answer => answer.reasons.some(reason => EXPLAINED_BY[reason.kind] === report)) && report;
+  const jobs = useReport(needs('jobs'), { limit: 1000 }, members).data?.jobs;
+  const limiters = useReport(needs('limits'), { limit: 5000 }, members).data?.limiters;
+  return useMemo(() => assess(health.data?.members, members.data, summary.data?.services, rings, jobs, limiters),
+    [health.data, members.data, summary.data, rings, jobs, limiters]);
 }
 
 export const Harm = preact.createContext();

@@ -1,5 +1,5 @@
 // The scheduled jobs: their last runs, their next one, and why one does not run.
-import { harmful, useHarm } from './harm.js';
+import { harmful, jobStatus } from './harm.js';
 import { GROUP_RING, Health, silentMembers } from './health.js';
 import { Repairs } from './repairs.js';
 import { usePagedReport } from './reports.js';
@@ -9,39 +9,19 @@ import { clock, duration, elements, facts, grid, h, hint, matches, memberLink, m
 
 const { a, article, details, div, h3, p, span, summary, td, tr } = elements;
 
-const OVERDUE_MILLIS = 10000; // longer than a failover, as in `grapevine jobs`
 const MAX_LANES = 6; // of a job that many nodes have, only those that have run it get one
 
 const OUTCOMES = { succeeded: 'passing', running: 'active', skipped: 'left', unknown: 'unknown' }; // the others are failures
-const FAULTS = { JOB_STUCK: 'stuck', JOB_OVERDUE: 'overdue', JOB_FAILING: 'failing' };
 
-/** A run whose node is gone stays `running` until its group has recorded the loss. */
-function describeRun(run, isGone) {
-  const outcome = run.outcome === 'running' && isGone(run.member) ? 'unknown' : run.outcome;
+function describeRun(run) {
+  const { outcome } = run;
   const isSkipped = outcome === 'skipped';
-  const started = isSkipped ? run.scheduled : run.started;
-  const start = Date.parse(started);
+  const start = Date.parse(run.started);
   const millis = outcome === 'running' ? Math.max(0, Date.now() - start) : run.durationMillis;
   const [text, lane] = [outcome.replace('_', ' '), isSkipped ? '' : run.member];
   const took = ['skipped', 'unknown', 'lost'].includes(outcome) ? '' : duration(millis);
-  return { ...run, outcome, started, start, millis, text, lane, took, status: OUTCOMES[outcome] ?? 'failed',
+  return { ...run, start, millis, text, lane, took, status: OUTCOMES[outcome] ?? 'failed',
     title: [text, new Date(start).toLocaleString(), took].filter(Boolean).join(', ') };
-}
-
-/** Returns a job's status, its word, and why the job does not run or succeed. */
-function condition(job, harm) {
-  const ring = harm.stoppedRings.find(({ name }) => name === GROUP_RING + job.group);
-  if (ring) return ['stopped', 'stopped', ['Its group has stopped, so no node may run it. ', a({ href: href('rings', '', ring.name) }, 'See its ring.')]];
-  const fault = harm.faults.find(({ kind, affected, members }) => kind in FAULTS && affected.includes(job.name)
-    && (!job.members.length || members.some(name => job.members.includes(name))));
-  if (fault) return ['stopped', FAULTS[fault.kind], 'The ' + fault.message + '.'];
-  const [last] = job.runs;
-  if (last?.outcome === 'running') return ['active', 'running'];
-  if (job.paused) return ['warning', 'paused', 'Its runs are skipped until it is resumed.'];
-  if (!job.members.length) return ['unknown', 'no node', 'No node that has answered has this job in its code.'];
-  if (Date.now() - Date.parse(job.nextRun) > OVERDUE_MILLIS) return ['warning', 'late', 'Its next run is due by this browser\'s clock, but has not started.'];
-  if (job.retries.length) return ['warning', 'retrying', 'A run has not succeeded, and will be repeated.'];
-  return !last ? ['unknown', 'not run yet'] : last.outcome === 'succeeded' ? ['healthy', 'on schedule'] : ['warning', 'last run ' + last.text];
 }
 
 function repairs({ group, name, paused, runs }) {
@@ -61,14 +41,15 @@ const runTable = (id, runs) => div({ class: 'scroll wraps' }, grid(id, ['started
     span({ class: 'hint' }, [run.triggered && 'triggered', run.attempt > 1 && 'attempt ' + run.attempt, run.error].filter(Boolean).join(' · ')))))));
 
 function card(job, index, isAlone) {
-  const [level, word, why] = job.condition;
+  const { level, word } = job;
   const [last] = job.runs;
   const coming = [...job.retries.map(time => ['retry', time]), ['next run', job.nextRun]].filter(([, time]) => time)
     .map(([what, time]) => ({ start: Date.parse(time), title: what + ', ' + new Date(time).toLocaleString() }));
   const lanes = [...new Set([...job.members.length <= MAX_LANES ? job.members : [], ...job.runs.map(run => run.lane)])].sort();
   return article({ key: JSON.stringify([job.group, job.name]), class: 'job reason is-' + level + ' ' + harmful(level === 'stopped') },
     h3(a({ href: href('jobs', job.name) }, job.name), status(level, word)),
-    why && p({ class: 'why' }, why),
+    job.explanation && p({ class: 'why' }, job.explanation, ' ',
+      job.status === 'stopped' && a({ href: href('rings', '', GROUP_RING + job.group) }, 'See its ring.')),
     facts({
       'last run': last ? [moment(last.started)] : 'none yet',
       outcome: last && [status(last.status, last.text), last.lane && [' on ', memberLink(last.lane)], last.took && (last.outcome === 'running' ? ' for ' : ' in ') + last.took],
@@ -81,15 +62,12 @@ function card(job, index, isAlone) {
 }
 
 export function Jobs({ name, health, members, search }) {
-  const harm = useHarm();
   const [resource, pages] = usePagedReport('jobs', { name, limit: 1000 }, members);
   const [limit, more] = usePaging('jobs', 20);
-  const live = new Set(members.data?.filter(member => ['alive', 'suspect'].includes(member.status)).map(member => member.name));
-  const isGone = member => members.data && !live.has(member);
-  const rank = ({ condition: [level] }) => Math.max(1, severity(level)); // so that a card does not move whenever its job runs
+  const rank = ({ level }) => Math.max(1, severity(level)); // so that a card does not move whenever its job runs
   const found = (resource.data?.jobs ?? [])
-    .map(job => ({ ...job, runs: job.runs.map(run => describeRun(run, isGone)) })).map(job => ({ ...job, condition: condition(job, harm) }))
-    .filter(job => matches(search, job.name, job.group, job.condition[1], ...job.members)).sort((x, y) => rank(y) - rank(x));
+    .map(job => ({ ...job, runs: job.runs.map(describeRun), level: jobStatus(job), word: job.status.replaceAll('_', ' ') || 'unknown' }))
+    .filter(job => matches(search, job.name, job.group, job.word, ...job.members)).sort((x, y) => rank(y) - rank(x));
   return div({ class: resource.error ? 'stack stale' : 'stack' },
     panel('jobs', name ? 'Job ' + name : 'Jobs',
       progress(resource) || !found.length && hint(search ? 'No job on this page matches the search.' : 'No node that has answered has scheduled ' + (name ? 'this job.' : 'a job.')),

@@ -33,11 +33,13 @@ function send({ name, query, fill }, values, flag) {
 
 const sentence = text => text[0].toUpperCase() + text.slice(1) + '.';
 
+const nextSteps = report => report.nextSteps.map(step => p(status('warning', 'Still to do:'), ' ' + step + '.'));
+
 function result({ report, error, plan }) {
   if (error) return p(status('failed', plan ? 'Not confirmed:' : 'Nothing was changed:'), ' ' + error);
   if (!report.applied) return [p(status('failed', 'Nothing was changed,'), ' because there are risks by now:'), ul(report.risks.map(risk => li(sentence(risk))))];
   return [p(report.failures.length ? status('warning', 'Not confirmed everywhere:') : status('passing', 'Done:'), ' ' + report.plan + '.'),
-    ul(report.failures.map(failure => li(sentence(failure))))];
+    ul(report.failures.map(failure => li(sentence(failure)))), nextSteps(report)];
 }
 
 /** Goes through the steps `input`, `waiting`, `plan`, `waiting` and `result`. */
@@ -68,7 +70,7 @@ function Confirmation({ repair, onClose }) {
     step === 'input' && repair.fields.map(({ title, ...field }) => label({ class: 'field' }, title, input({ required: true, ...field }))),
     div({ role: 'status' },
       step === 'waiting' && p(isSent ? 'Carrying it out ...' : 'Asking for the plan ...'),
-      step === 'plan' && [p(plan.node + ' will ' + plan.plan + '.'), plan.risks.map(risk => p(status('stopped', 'Risk:'), ' ' + risk + '.'))],
+      step === 'plan' && [p(plan.node + ' will ' + plan.plan + '.'), plan.risks.map(risk => p(status('stopped', 'Risk:'), ' ' + risk + '.')), nextSteps(plan)],
       step === 'result' && result(state)),
     step === 'plan' && plan.risks.length > 0 && p(label(input({ type: 'checkbox', required: true }), ' Go on despite the risks')),
     p({ class: 'buttons' },

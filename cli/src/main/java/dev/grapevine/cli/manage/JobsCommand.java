@@ -7,8 +7,8 @@ import dev.grapevine.management.CoordinationReport.JobInfo;
 import dev.grapevine.management.CoordinationReport.RunInfo;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.JobAction;
-import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -27,8 +27,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"  grapevine jobs --addr 10.0.0.5:7946", "  grapevine jobs invoices --json"})
 public final class JobsCommand extends CoordinationCommand {
-    private static final Duration OVERDUE = Duration.ofSeconds(10); // longer than a failover
-
     JobsCommand() {
         super(CoordinationReport.Part.JOBS);
     }
@@ -40,8 +38,10 @@ public final class JobsCommand extends CoordinationCommand {
         Page page = new Page(Numbers.count(report.jobs().size(), "job"))
                 .table(
                         "Jobs",
-                        List.of("group", "job", "schedule", "members", "last run", "outcome", "next run"),
+                        List.of("group", "job", "status", "schedule", "members", "last run", "outcome", "next run"),
                         report.jobs().stream().map(JobsCommand::row).toList());
+        for (JobInfo job : report.jobs())
+            if (!job.explanation().isEmpty()) page.text(oneLine(job.name() + ": " + job.explanation()));
         if (!name.isEmpty())
             for (JobInfo job : report.jobs())
                 page.table(
@@ -53,13 +53,14 @@ public final class JobsCommand extends CoordinationCommand {
 
     private static List<String> row(JobInfo job) {
         Optional<RunInfo> last = job.runs().stream().findFirst();
-        String next = job.paused() ? "paused" : job.members().isEmpty() ? "no member has the job" : nextRun(job);
+        String next = job.nextRun().isEmpty() ? "none" : job.nextRun();
         return List.of(
                 job.group(),
                 oneLine(job.name()),
+                job.status().replace('_', ' '),
                 job.schedule(),
                 String.valueOf(job.members().size()),
-                last.map(RunInfo::scheduled).orElse("none"),
+                last.map(run -> toSeconds(run.started())).orElse("none"),
                 last.map(JobsCommand::outcome).orElse(""),
                 next
                         + (job.retries().isEmpty()
@@ -67,10 +68,8 @@ public final class JobsCommand extends CoordinationCommand {
                                 : "; retry " + job.retries().getFirst()));
     }
 
-    private static String nextRun(JobInfo job) {
-        boolean isOverdue = !job.nextRun().isEmpty()
-                && Instant.parse(job.nextRun()).plus(OVERDUE).isBefore(Instant.now());
-        return job.nextRun() + (isOverdue ? " (overdue)" : "");
+    private static String toSeconds(String time) {
+        return Instant.parse(time).truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
     private static List<String> runRow(RunInfo run) {
@@ -78,7 +77,9 @@ public final class JobsCommand extends CoordinationCommand {
                 run.scheduled() + (run.triggered() ? " (triggered)" : ""),
                 String.valueOf(run.attempt()),
                 run.started(),
-                run.outcome().equals("running") ? "" : Numbers.millis((double) run.durationMillis()),
+                List.of("running", "unknown", "lost", "skipped").contains(run.outcome())
+                        ? ""
+                        : Numbers.millis((double) run.durationMillis()),
                 outcome(run),
                 run.error());
     }

@@ -5,7 +5,6 @@ import dev.grapevine.cli.output.Page;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.RingsReport;
 import dev.grapevine.management.RingsReport.RingInfo;
-import dev.grapevine.management.RingsReport.RingMember;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -60,8 +59,9 @@ public final class RingsCommand extends ManagementCommand {
                                 percent(member.share()),
                                 ring.problems().contains(member.problem()) ? "unavailable" : member.problem()))
                         .toList());
+        List<String> absent = ring.absentMembers();
         long voters = ring.members().stream()
-                .filter(member -> member.voter() && isLive(member))
+                .filter(member -> member.voter() && !absent.contains(member.name()))
                 .count();
         page.outcome(
                 runs(ring),
@@ -87,19 +87,12 @@ public final class RingsCommand extends ManagementCommand {
     }
 
     private static void addAdvice(RingInfo ring, Page page) {
-        List<String> gone = ring.members().stream()
-                .filter(member -> !isLive(member))
-                .map(RingMember::name)
-                .toList();
-        int lacking = ring.expected() / 2 + 1 - (ring.members().size() - gone.size());
+        List<String> gone = ring.absentMembers();
+        int lacking = ring.lackingMembers();
         if (lacking > 0)
             page.text("For a majority of all " + ring.expected() + ", start or reconnect "
                     + Numbers.count(lacking, "more member") + ".");
         if (!gone.isEmpty()) page.text("If these are gone for good: grapevine force-leave " + String.join(" ", gone));
-    }
-
-    private static boolean isLive(RingMember member) {
-        return member.status().equals("alive") || member.status().equals("suspect");
     }
 
     private static String percent(double share) {

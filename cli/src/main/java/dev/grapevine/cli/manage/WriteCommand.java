@@ -37,6 +37,7 @@ abstract class WriteCommand extends ManagementCommand {
         if (!report.plan().equals(plan.plan())) page.text("By then the plan was: " + oneLine(report.plan()));
         report.risks().forEach(risk -> page.text("Risk: " + risk));
         report.failures().forEach(failure -> page.outcome(false, failure));
+        report.nextSteps().forEach(step -> page.text("Still to do: " + step));
         if (!isAllowed) page.text("To go on regardless, add --force.");
         return output.show(report, page, isAllowed && report.failures().isEmpty());
     }

@@ -136,11 +136,11 @@ class ManagementCommandsIT {
 
         assertThat(cli(0, "locks")).containsPattern("order-7 +application .* " + token + " +1");
         assertThat(cli(0, "limits logins")).containsPattern("2 per 1h, fails open +2 +1 +0");
-        assertThat(cli(0, "jobs")).containsPattern("shop +invoices .* none .*-02-29T02:00:00Z");
+        assertThat(cli(0, "jobs")).containsPattern("shop +invoices +not run yet .* none .*-02-29T02:00:00Z");
         assertThat(cli(0, "jobs pause invoices")).contains("pause job invoices of group shop", "Done");
         cli(0, "jobs trigger invoices");
-        eventually(() ->
-                assertThat(cli(0, "jobs invoices")).contains("paused", "(triggered)", "succeeded on application"));
+        eventually(() -> assertThat(cli(0, "jobs invoices"))
+                .contains("invoices: Its runs are skipped", "(triggered)", "succeeded on application"));
         cli(0, "jobs resume invoices --group shop");
         assertThat(cli(0, "jobs --json")).contains("\"paused\" : false");
         assertThat(cli(2, "jobs trigger invoice")).contains("'grapevine jobs' lists them");
@@ -176,7 +176,8 @@ class ManagementCommandsIT {
         eventually(() -> assertThat(cli(1, "rings jobs")).contains("is stopped", "grapevine force-leave application"));
         assertThat(cli(1, "health --all")).contains(" since ", "Try: grapevine ", "has failed");
         assertThat(cli(1, "force-leave application")).contains("two owners", "--force");
-        cli(0, "force-leave application --force");
+        assertThat(cli(0, "force-leave application --force"))
+                .contains("Still to do: ring jobs stays stopped until you start 2 more nodes");
         assertThat(cli(0, "why application")).contains("is left");
     }
 

@@ -11,6 +11,7 @@ import dev.grapevine.runtime.Driver;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -55,8 +56,12 @@ public final class HealthMonitor {
             Kind.LISTENER_STALLED,
             Kind.OPERATION_FAILING);
 
-    /** The reasons of one kind and their sum, which may list thousands of members and is reused while they last. */
-    private record Merged(List<Reason> parts, Address address, Reason sum) {}
+    /**
+     * The reasons of one kind and their sum, which may list thousands of members and is reused while they last.
+     *
+     * @param since by affected name, so that a new fault does not inherit the time of one that has ended
+     */
+    private record Merged(List<Reason> parts, Address address, Map<String, Instant> since, Reason sum) {}
 
     private final String name;
     private final String cluster;
@@ -166,8 +171,13 @@ public final class HealthMonitor {
         Address address = machine.address();
         Merged last = merged.get(kind);
         if (last != null && last.parts.equals(parts) && last.address.equals(address)) return last.sum;
-        Reason sum = sum(parts, last == null ? Instant.ofEpochMilli(driver.epochMillis()) : last.sum.since(), address);
-        merged.put(kind, new Merged(parts, address, sum));
+        Instant now = Instant.ofEpochMilli(driver.epochMillis());
+        Map<String, Instant> since = new TreeMap<>();
+        for (Reason part : parts)
+            for (String name : part.affected().isEmpty() ? List.of("") : part.affected())
+                since.put(name, last == null ? now : last.since.getOrDefault(name, now));
+        Reason sum = sum(parts, Collections.min(since.values()), address);
+        merged.put(kind, new Merged(parts, address, since, sum));
         return sum;
     }
 

@@ -27,8 +27,16 @@ import java.util.function.Supplier;
 record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> extensions, PeerClient peers) {
     private static final Comparator<JobInfo> BY_PROGRESS = Comparator.<JobInfo>comparingLong(
                     job -> job.runs().isEmpty() ? 0 : job.runs().getFirst().token())
-            .thenComparing(
-                    job -> job.runs().stream().noneMatch(run -> run.outcome().equals("running")));
+            .thenComparing(job -> job.runs().stream()
+                    .noneMatch(run -> List.of("running", "unknown").contains(run.outcome())));
+
+    /** A member without a lease speaks only for itself, and only the one that runs a job knows that it is stuck. */
+    private static final Comparator<JobInfo> BY_INSIGHT = Comparator.<JobInfo, Boolean>comparing(
+                    job -> !job.status().equals("stopped"))
+            .thenComparing(job -> job.status().equals("stuck"))
+            .thenComparing(job -> !job.members().isEmpty())
+            .thenComparing(BY_PROGRESS)
+            .thenComparing(job -> job.status().equals("overdue"));
 
     private PeerClient.Answers<CoordinationReport> ask(
             CoordinationReport.Part part, String group, String name, Paging paging) {
@@ -59,7 +67,8 @@ record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> ex
         Map<String, JobInfo> bySchedule = new TreeMap<>();
         for (JobInfo copy : copies)
             if (!copy.members().isEmpty()) bySchedule.merge(copy.schedule(), copy, BinaryOperator.maxBy(BY_PROGRESS));
-        if (bySchedule.isEmpty()) return job;
+        if (bySchedule.isEmpty()) bySchedule.put(job.schedule(), job);
+        JobInfo judge = Collections.max(copies, BY_INSIGHT);
         return new JobInfo(
                 job.group(),
                 job.name(),
@@ -72,7 +81,9 @@ record CoordinationReports(MemberList memberList, Supplier<? extends List<?>> ex
                         .min(Comparator.comparing(Instant::parse))
                         .orElse(""),
                 job.retries(),
-                job.runs());
+                job.runs(),
+                judge.status(),
+                judge.explanation());
     }
 
     CoordinationReport own(ManagementRequest.Coordination request) {

@@ -200,7 +200,8 @@ public final class LocalManagement {
                 ? plan.action().apply(new PeerRequest.Audit(caller.description, plan.description()))
                 : List.of();
         for (String failure : failures) audit(caller.description, "was told: " + failure);
-        return new WriteReport(memberList.self(), plan.description(), plan.risks(), applies, failures);
+        return new WriteReport(
+                memberList.self(), plan.description(), plan.risks(), applies, failures, plan.nextSteps());
     }
 
     private WritePlan plan(ManagementRequest.Write write) {

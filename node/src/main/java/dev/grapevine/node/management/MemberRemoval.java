@@ -53,9 +53,30 @@ record MemberRemoval(MemberList memberList, RingReports rings, PeerClient peers)
                                                 .map(RingInfo::name)
                                                 .toList())),
                 risks,
+                affected.stream()
+                        .flatMap(ring -> nextSteps(ring, names).stream())
+                        .toList(),
                 audit -> names.stream()
                         .flatMap(name -> remove(name, affected, audit).stream())
                         .toList());
+    }
+
+    /** A removal ends the wait for a member, but does not lower the majority that a ring needs to start again. */
+    private static List<String> nextSteps(RingInfo ring, Set<String> removed) {
+        if (!ring.status().equals(RingReports.STOPPED) || ring.expected() == 0) return List.of();
+        List<String> steps = new ArrayList<>();
+        int lacking = ring.arbiter() ? 0 : ring.lackingMembers();
+        if (lacking > 0)
+            steps.add("ring " + ring.name() + " stays stopped until you start " + lacking
+                    + (lacking == 1 ? " more node" : " more nodes") + ", because it needs a majority of its size of "
+                    + ring.expected());
+        List<String> others = ring.absentMembers().stream()
+                .filter(name -> !removed.contains(name))
+                .toList();
+        if (!others.isEmpty())
+            steps.add("ring " + ring.name() + " may still wait for " + PeerClient.list(others)
+                    + ": restart or remove them too");
+        return steps;
     }
 
     private boolean isListed(String name) {
