@@ -16,6 +16,7 @@ public record MembersReport(String node, List<MemberInfo> members, String next) 
      * @param evidence the latest for its status; empty if it is alive
      * @param successor the member that has replaced it after it failed; empty for none
      * @param suspectedBy those whose own probes it has not answered, as far as this is known; empty unless it is suspect or has failed
+     * @param generation grows with each start of its process
      */
     public record MemberInfo(
             String name,
@@ -25,5 +26,6 @@ public record MembersReport(String node, List<MemberInfo> members, String next) 
             List<CheckInfo> checks,
             String evidence,
             String successor,
-            List<String> suspectedBy) {}
+            List<String> suspectedBy,
+            long generation) {}
 }

@@ -46,6 +46,7 @@ class DashboardIT {
             agents.put(
                     b, "/v1/agent/check/update/service:web", "{'Status': 'critical', 'Output': 'HTTP 503\\n<b>busy'}");
             browser.awaitText("#events", "web on b: passing to critical, HTTP 503");
+            browser.awaitText("#problems .critical", "failing");
             page.press("#problems a", "Enter");
             browser.awaitText("#instances", "<b>busy");
             assertThat(page.url()).endsWith("#/services/web");
@@ -96,6 +97,8 @@ class DashboardIT {
             browser.awaitText(".instance:only-child", "note 57");
             page.reload();
             browser.awaitText(".instance:only-child", "note 57");
+            page.fill("#search", "failing");
+            browser.awaitText(".instance:only-child", "note 42");
 
             page.click("nav a:text-is('Keys')");
             page.click("#keys a:text-is('config/')");

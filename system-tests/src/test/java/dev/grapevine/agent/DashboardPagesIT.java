@@ -1,12 +1,12 @@
 package dev.grapevine.agent;
 
+import static dev.grapevine.system.Chromium.AMBER;
+import static dev.grapevine.system.Chromium.RED;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import com.microsoft.playwright.options.ColorScheme;
 import com.microsoft.playwright.options.LoadState;
 import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Codec;
@@ -46,9 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(600)
 class DashboardPagesIT {
-    private static final String AMBER = "rgb(184, 92, 0)";
-    private static final String RED = "rgb(201, 42, 42)";
-
     /** Each page, and something that it shows once it has loaded. */
     private static final Map<String, String> PAGES = Map.ofEntries(
             Map.entry("", "Probe time"),
@@ -101,19 +98,20 @@ class DashboardPagesIT {
             scene.node("web-3").kill();
             page.navigate(origin + "/#/");
             browser.awaitText("#findings", "web-3 has failed: it did not answer the probes of");
-            awaitColor("#services .status.degraded", "color", AMBER);
-            awaitColor("#members .failed", "color", AMBER);
-            awaitColor("#problems .critical", "color", AMBER);
-            awaitColor("#health", "border-left-color", AMBER);
-            photograph("degraded");
+            browser.awaitColor("#services .status.degraded", "color", AMBER);
+            browser.awaitColor("#members .failed", "color", AMBER);
+            browser.awaitColor("#problems .failed", "color", AMBER);
+            assertThat(page.innerText("#problems")).doesNotContain("critical");
+            browser.awaitColor("#health", "border-left-color", AMBER);
+            browser.photograph("degraded");
 
             scene.node("orders-2").kill();
             scene.node("orders-3").kill();
             browser.awaitText("#health", "Group orders stopped");
-            awaitColor("#health", "border-left-color", RED);
-            awaitColor("#members tr:has-text('orders-2') .failed", "color", RED);
-            awaitColor("#members tr:has-text('web-3') .failed", "color", AMBER);
-            awaitColor(".reason:has-text('RING_UNAVAILABLE')", "border-left-color", RED);
+            browser.awaitColor("#health", "border-left-color", RED);
+            browser.awaitColor("#members tr:has-text('orders-2') .failed", "color", RED);
+            browser.awaitColor("#members tr:has-text('web-3') .failed", "color", AMBER);
+            browser.awaitColor(".reason:has-text('RING_UNAVAILABLE')", "border-left-color", RED);
             page.click("nav a:text-is('Jobs')");
             browser.awaitText(".job:has-text('invoices')", "Its group has stopped");
             photographAll(origin, "stopped");
@@ -154,7 +152,7 @@ class DashboardPagesIT {
                 var next = scene.group("orders-2").lock("stock/tea").acquire(TestAgents.TIMEOUT);
                 page.press("nav a:text-is('Locks')", "Enter");
                 browser.awaitText("#locks", "orders-2");
-                photograph("locks-waiting");
+                browser.photograph("locks-waiting");
                 repair("#locks", "Release", "which orders-1 holds");
                 next.join();
 
@@ -188,7 +186,7 @@ class DashboardPagesIT {
                 browser.awaitText("#health", "Group orders stopped");
                 page.press("button:has-text('Remove the 2 failed nodes')", "Enter");
                 browser.awaitText("#repair", "its keys get two owners");
-                photograph("confirmation");
+                browser.photograph("confirmation");
                 page.press("#repair .primary", "Enter");
                 PlaywrightAssertions.assertThat(page.locator("#repair [type=checkbox]"))
                         .isFocused();
@@ -221,7 +219,7 @@ class DashboardPagesIT {
                             + guarded.node().address() + " --cluster=shop");
             browser.awaitText(".commands", "this is the read-only token");
             assertThat(page.locator("main button").count()).isZero();
-            photograph("commands");
+            browser.photograph("commands");
 
             var jobs = scene.group("orders-1").jobs();
             jobs.schedule("export", Schedule.fixedRate(ofSeconds(2)), run -> {
@@ -229,8 +227,8 @@ class DashboardPagesIT {
             });
             page.click("nav a:text-is('Jobs')");
             browser.awaitText(".job.is-stopped:first-child .why", "the <b>disk is full");
-            awaitColor("#health", "border-left-color", RED);
-            photograph("failing-job");
+            browser.awaitColor("#health", "border-left-color", RED);
+            browser.photograph("failing-job");
 
             page.navigate(scene.agent.addresses().http() + "/#/state/lww-map/prices");
             page.click("#entries tr:has-text('tea') button");
@@ -255,7 +253,7 @@ class DashboardPagesIT {
             page.navigate(scene.agent.addresses().http() + "/#/jobs/import");
             repair(".job", "Run now", "trigger job import");
             browser.awaitText(".job h3", "running");
-            photograph("running-job");
+            browser.photograph("running-job");
             repair(".job", "Cancel the run", "cancel job import");
             browser.awaitText("#runs-0", "cancelled");
 
@@ -264,14 +262,14 @@ class DashboardPagesIT {
             browser.awaitText("#services", "mail");
             scene.node("web-3").kill();
             browser.awaitText("#health", "Service mail stopped");
-            awaitColor("#services tr:has-text('mail') .status", "color", RED);
-            awaitColor("#services tr:has-text('web') .status", "color", AMBER);
-            awaitColor("#members .failed", "color", RED);
+            browser.awaitColor("#services tr:has-text('mail') .status", "color", RED);
+            browser.awaitColor("#services tr:has-text('web') .status", "color", AMBER);
+            browser.awaitColor("#members .failed", "color", RED);
 
             scene.agent.close();
             browser.awaitText("#error", "No updates");
             PlaywrightAssertions.assertThat(page.locator("#graph + .legend")).hasText("○ health unknown");
-            photograph("no-server");
+            browser.photograph("no-server");
         }
     }
 
@@ -348,7 +346,7 @@ class DashboardPagesIT {
         browser.awaitText("#zones", "zone-2 1 failed, 99 alive");
         browser.awaitText("#findings", "node-50 has failed: it did not answer the probes of node-");
         browser.awaitText("#findings", "From node-1 to node-2: relayed through another node");
-        photograph("large");
+        browser.photograph("large");
         browser.awaitText("#findings", "to node-7: UDP is blocked, so it falls back to TCP");
 
         page.locator("#graph").scrollIntoViewIfNeeded();
@@ -377,33 +375,12 @@ class DashboardPagesIT {
         PlaywrightAssertions.assertThat(page.locator("#repair")).hasCount(0);
     }
 
-    private void awaitColor(String selector, String property, String color) {
-        PlaywrightAssertions.assertThat(page.locator(selector))
-                .hasCSS(property, color, new LocatorAssertions.HasCSSOptions().setTimeout(60_000));
-    }
-
     private void photographAll(String origin, String state) {
         PAGES.forEach((path, text) -> {
             page.navigate(origin + "/#/" + path);
             browser.awaitText("main", text);
             PlaywrightAssertions.assertThat(page.getByText("Loading ...")).hasCount(0);
-            photograph(state + "-" + (path.isEmpty() ? "overview" : path.replace('/', '-')));
+            browser.photograph(state + "-" + (path.isEmpty() ? "overview" : path.replace('/', '-')));
         });
-    }
-
-    /** Shows the page dark on a phone and light on a desk, and checks that it needs no scrolling sideways. */
-    private void photograph(String name) {
-        for (int width : List.of(375, 1280)) {
-            page.setViewportSize(width, 700);
-            page.emulateMedia(
-                    new Page.EmulateMediaOptions().setColorScheme(width == 375 ? ColorScheme.DARK : ColorScheme.LIGHT));
-            page.evaluate("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))");
-            page.screenshot(new Page.ScreenshotOptions()
-                    .setFullPage(true)
-                    .setPath(Path.of("target/screenshots", name + "-" + width + ".png")));
-            assertThat(page.evaluate("document.documentElement.scrollWidth"))
-                    .as(name)
-                    .isEqualTo(width);
-        }
     }
 }

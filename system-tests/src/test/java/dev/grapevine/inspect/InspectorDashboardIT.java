@@ -68,6 +68,11 @@ class InspectorDashboardIT {
                 assertThat(browser.sections())
                         .containsExactly(
                                 "conditions-part", "warnings-part", "members-part", "events-part", "views-part");
+                browser.photograph("inspector");
+                browser.page().setViewportSize(375, 700);
+                assertThat(browser.page().locator("#conditions td").last().boundingBox().width)
+                        .as("the evidence has a line of its own on a phone")
+                        .isGreaterThan(300);
                 servers.kill(masters.get(0));
                 browser.awaitText("#unreachable", first); // it goes on with the last server
                 within(Duration.ofSeconds(60))

@@ -1,5 +1,8 @@
 package dev.grapevine.inspect;
 
+import static dev.grapevine.system.Chromium.AMBER;
+import static dev.grapevine.system.Chromium.GREEN;
+import static dev.grapevine.system.Chromium.RED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Page;
@@ -9,6 +12,8 @@ import dev.grapevine.Service;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.Main;
+import dev.grapevine.coordination.Coordination;
+import dev.grapevine.coordination.Schedule;
 import dev.grapevine.system.Chromium;
 import dev.grapevine.tls.PemTlsProvider;
 import java.io.IOException;
@@ -92,7 +97,7 @@ class UiCommandIT {
             Grapevine e = pod("orders-e");
             browser.awaitText("#summary", "3 alive, 2 replaced");
             browser.awaitText("#services", "3 of 3");
-            browser.awaitText("#problems-part", "all checks are passing");
+            browser.awaitText("#problems", "ring jobs: no node may do its work");
             browser.awaitText("#health", "Ring jobs stopped"); // a ring needs proof that its voters are gone
             browser.awaitText(".reason:has-text('RING_UNAVAILABLE') .command", "grapevine ");
             page.click("#services a");
@@ -105,6 +110,94 @@ class UiCommandIT {
             assertThat(page.locator(".passing").count())
                     .isPositive()
                     .isEqualTo(page.locator(".stale .passing").count());
+        }
+    }
+
+    private Grapevine withFailingJob(String name, String address) {
+        Grapevine.Builder builder = Grapevine.builder(name).bind(address).allowManagementWrites();
+        for (Grapevine seed : pods)
+            if (!seed.isClosed()) builder.seeds(seed.address().toString());
+        Grapevine node = builder.start();
+        pods.add(node);
+        Coordination.open(node, "reports", RingOptions.exclusive(3))
+                .jobs()
+                .schedule("export", Schedule.fixedRate(Duration.ofSeconds(2)), run -> {
+                    throw new IllegalStateException("the database is down");
+                });
+        return node;
+    }
+
+    /** Waits until the graph draws exactly these nodes, each as its name, its status and its note. */
+    private static void awaitGraph(Page page, String expected) {
+        page.waitForFunction("""
+                expected => expected === document.querySelector('.drawing')._cyreg.cy.nodes('[name]')
+                    .map(node => node.data('title')).sort().join('; ')""", expected);
+    }
+
+    @Test
+    @Tag("long")
+    void anOutageShowsWhichNodeAnswersWhatHasStoppedAndWhatHappened() {
+        Grapevine a = withFailingJob("a", "127.0.0.1:0");
+        Grapevine b = withFailingJob("b", "127.0.0.1:0");
+        Grapevine c = withFailingJob("c", "127.0.0.1:0");
+        String address = b.address().toString();
+        try (RunningInspector ui = RunningInspector.ui(address);
+                Chromium browser = new Chromium()) {
+            Page page = browser.page();
+            page.navigate(ui.address);
+            browser.awaitText(".reason:has-text('JOB_FAILING')", "docs/how-to/runbook.md");
+            browser.awaitColor("#health", "border-left-color", RED);
+            awaitGraph(page, "a, healthy; b, healthy; c, healthy");
+            assertThat(page.locator("#members .status").allInnerTexts()).containsOnly("alive");
+            assertThat(page.locator("main p > .status.healthy").count())
+                    .as("all-clears")
+                    .isZero();
+            browser.photograph("outage-job");
+
+            a.kill();
+            awaitGraph(page, "a, failed; b, healthy; c, healthy");
+            c.kill();
+            browser.awaitText("#error", "No node has responded to b");
+            browser.awaitText("#health", "Group reports stopped");
+            browser.awaitColor("#health", "border-left-color", RED);
+            awaitGraph(
+                    page,
+                    "a, failed, and work has stopped, unreachable; b, has a fault of its own, answers;"
+                            + " c, failed, and work has stopped, unreachable");
+            browser.awaitColor("#members .alive", "color", GREEN);
+            assertThat(page.locator(".reason h3 .status").allInnerTexts())
+                    .containsSubsequence("Isolated", "Ring unavailable", "Job failing");
+            browser.awaitText("#reasons-part .terms", "quorum: the number of nodes");
+            browser.photograph("outage-isolated");
+            page.click("#members a:text-is('a')");
+            browser.awaitText("#why-part .terms", "probe: a small message");
+            browser.photograph("outage-node");
+            page.click("nav a:text-is('Jobs')");
+            page.click(".job .why a");
+            browser.awaitText(".terms", "voter: a node that has a say");
+            browser.photograph("outage-ring");
+
+            assertThat(run("force-leave", "a", "c", "--force", "--addr=" + address))
+                    .as(err::toString)
+                    .isEqualTo(ExitCode.OK);
+            page.click("nav a:text-is('Overview')");
+            awaitGraph(page, "b, healthy");
+            browser.awaitText("#problems", "group reports: no node may do its work");
+            assertThat(page.locator("main p > .status.healthy").count())
+                    .as("all-clears")
+                    .isZero();
+            browser.photograph("outage-removed");
+
+            Grapevine d = withFailingJob("d", "127.0.0.1:0");
+            page.click("nav a:text-is('Events')");
+            browser.awaitText("#events", "d joined");
+            List.of(b, d).forEach(Grapevine::kill);
+            browser.awaitText("#events", "contact lost");
+            withFailingJob("b", address);
+            for (String event : List.of("contact regained", "b restarted", "d vanished"))
+                browser.awaitText("#events", event);
+            browser.awaitColor("#events .vanished", "color", AMBER);
+            browser.photograph("outage-events");
         }
     }
 

@@ -201,6 +201,7 @@ public final class DashboardEndpoints {
                 instance.address() + ":" + service.port().orElse(0),
                 Consul.status(instance.health()),
                 Diagnosis.of(instance)));
+        if (instance.health() == Health.CRITICAL) texts.add("failing"); // the dashboard's word
         texts.addAll(service.tags());
         service.metadata().forEach((key, value) -> texts.add(key + "=" + value));
         return String.join("\n", texts).toLowerCase(Locale.ROOT);

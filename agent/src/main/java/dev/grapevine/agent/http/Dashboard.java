@@ -43,6 +43,7 @@ public final class Dashboard {
             "network",
             "tracing",
             "harm",
+            "terms",
             "cluster",
             "charts",
             "repairs",

@@ -1,11 +1,11 @@
 // The cluster as a graph and in words: the nodes by zone, who suspects whom, and the broken paths.
-import { Graph } from './graph.js';
+import { Graph, MAX_LABELED } from './graph.js';
 import { useHarm } from './harm.js';
 import { silentMembers } from './health.js';
 import { Repairs, forceLeave } from './repairs.js';
 import { useReport } from './reports.js';
 import { href } from './router.js';
-import { elements, h, hint, matches, memberLink, memberLinks, number, panel, progress, status, tally, usePaging } from './widgets.js';
+import { elements, goodNews, h, hint, matches, memberLink, memberLinks, number, panel, progress, tally, usePaging } from './widgets.js';
 
 const { useMemo } = preactHooks;
 const { b, div, li, p, span, ul } = elements;
@@ -25,7 +25,7 @@ const PATH_FAULTS = {
 
 /** The classes of the graph's nodes, with their signs in the legend. */
 const LEGEND = {
-  alive: ['●', 'healthy'], degraded: ['■', 'reports a fault'], down: ['■', 'reports that work has stopped'], suspect: ['▲', 'suspect'],
+  alive: ['●', 'healthy'], degraded: ['■', 'has a fault of its own'], suspect: ['▲', 'suspect'],
   failed: ['◆', 'failed'], stopped: ['◆', 'failed, and work has stopped'], unknown: ['○', 'health unknown'],
 };
 
@@ -50,16 +50,16 @@ function useSuspicions(members) {
     .map(member => [member.status + ' ' + member.name, member.suspectedBy])), [suspects, failed]);
 }
 
-function model({ members, health, harm, suspicions, isStale, search }) {
+function model({ members, health, harm, suspicions, isLost, isIsolated, search }) {
   const present = (members.data ?? []).filter(member => !['left', 'replaced'].includes(member.status));
   const answers = health.error ? [] : health.data?.members ?? [];
-  const answered = new Set(answers.map(answer => answer.member));
   function classOf({ name, status }) {
-    if (isStale) return 'unknown';
+    if (isLost) return 'unknown';
     if (status === 'failed') return harm.missed.has(name) ? 'stopped' : 'failed';
     if (status === 'suspect') return 'suspect';
-    return !answered.has(name) ? 'unknown' : { stopped: 'down', degraded: 'degraded' }[harm.reporters.get(name)] ?? 'alive';
+    return !harm.answering.has(name) ? 'unknown' : harm.faulty.has(name) ? 'degraded' : 'alive';
   }
+  const noteOf = ({ name }) => isIsolated && (harm.answering.has(name) ? 'answers' : present.length <= MAX_LABELED && 'unreachable');
   const hasZones = present.some(member => member.tags.zone);
   const zoneOf = member => hasZones ? member.tags.zone || 'no zone' : '';
   const suspects = present.filter(member => ['suspect', 'failed'].includes(member.status))
@@ -71,9 +71,9 @@ function model({ members, health, harm, suspicions, isStale, search }) {
   return {
     suspects, paths,
     zones: [...Map.groupBy(present, zoneOf)].sort(([x], [y]) => x.localeCompare(y)),
-    nodes: present.map(member => ({ id: member.name, group: zoneOf(member), status: classOf(member), isNamed: named.has(member.name),
-      description: LEGEND[classOf(member)][1] })).sort((x, y) => x.group.localeCompare(y.group)),
-    arrows: isStale ? [] : [
+    nodes: present.map(member => ({ id: member.name, group: zoneOf(member), status: classOf(member), note: noteOf(member),
+      isNamed: named.has(member.name) || noteOf(member) === 'answers', description: LEGEND[classOf(member)][1] })).sort((x, y) => x.group.localeCompare(y.group)),
+    arrows: isLost ? [] : [
       ...suspects.flatMap(({ name, by }) => by.map(from => ({ from, to: name, status: harm.missed.has(name) ? 'stopped' : 'suspect' }))),
       ...paths.flatMap(({ sources, targets }) => sources.flatMap(from => targets.map(to => ({ from, to, status: 'degraded', isDashed: true }))))],
   };
@@ -88,12 +88,12 @@ function legend(nodes, arrows) {
     arrows.some(arrow => arrow.isDashed) && item('degraded', '⇢', 'broken path'));
 }
 
-export function Cluster({ members, health, isStale, search }) {
+export function Cluster({ members, health, isStale, isLost, isIsolated, isAllClear, search }) {
   const harm = useHarm();
   const suspicions = useSuspicions(members);
   const [limit, more] = usePaging('findings', 6);
-  const { nodes, arrows, zones, suspects, paths } = useMemo(() => model({ members, health, harm, suspicions, isStale, search }),
-    [members.data, health, harm, suspicions, isStale, search]);
+  const { nodes, arrows, zones, suspects, paths } = useMemo(() => model({ members, health, harm, suspicions, isLost, isIsolated, search }),
+    [members.data, health, harm, suspicions, isLost, isIsolated, search]);
   const edges = useMemo(() => arrows.slice(0, MAX_ARROWS), [arrows]);
   const findings = [
     ...suspects.filter(({ name, by }) => matches(search, name, ...by)).map(member => () =>
@@ -103,14 +103,13 @@ export function Cluster({ members, health, isStale, search }) {
   const failed = suspects.filter(member => member.status === 'failed').map(member => member.name);
   const isKnown = !isStale && health.data && !health.error && !silentMembers(health.data, members).length;
   return panel('cluster', 'Cluster', !members.data ? progress(members) : [
-    // The colors of a page that is out of date are others, and the drawing reads them once.
-    h(Graph, { key: isStale, id: 'graph', label: 'The nodes by zone. The text below says the same', nodes, edges,
+    h(Graph, { id: 'graph', label: 'The nodes by zone. The text below says the same', nodes, edges,
       onSelect: name => location.hash = href('nodes', name) }),
     legend(nodes, edges),
     arrows.length > edges.length && hint('Only ' + edges.length + ' of ' + number(arrows.length) + ' arrows are drawn.'),
     zones[0]?.[0] && p({ id: 'zones', class: 'legend' }, zones.map(([zone, group]) => span(b(zone), ' ' + tally(group)))),
     ul({ id: 'findings', class: 'rows' }, findings.slice(0, limit).map(finding => li(div(finding())))),
     more(findings.length),
-    isKnown && !suspects.length && !paths.length && p(status('healthy', 'No node is suspected, and none reports a broken path.')),
+    isKnown && !suspects.length && !paths.length && goodNews(isAllClear, 'No node is suspected, and none reports a broken path.'),
     failed.length > 0 && h(Repairs, { repairs: [forceLeave(failed)] })]);
 }

@@ -1,5 +1,6 @@
 // The rule for colors. Red: some work is done by no node. Amber: something is wrong, but the work goes on.
 // So a failed node or check is amber, unless it is part of something that has stopped. The class `harmful` says that it is.
+// A node is marked only for what is wrong with itself, and not for the trouble of a job or a ring that it reports.
 import { useReport } from './reports.js';
 
 const { useContext, useMemo } = preactHooks;
@@ -11,11 +12,21 @@ const STOPS_THE_CLUSTER = ['JOB_OVERDUE', 'JOB_STUCK', 'JOB_FAILING', 'LOCK_STUC
 const STOPS_A_NODE = ['CLOSED', 'EVENT_LOOP_STALLED', 'NAME_CONFLICT', 'NOT_JOINED', 'ISOLATED', 'STATE_OVERFLOW', 'QUORUM_LOST',
   'REPLICATION_FAILING', 'DISK_FAILING', 'BACKING_STORE_FAILING', 'COLLECTION_FULL', 'TOPIC_STALLED', 'RPC_FAILING'];
 
+/** The features and kinds of reasons that are about work which the nodes share, and not about the node that reports them. */
+const SHARED = ['COORDINATION', 'RINGS', 'ARBITER', 'TOPICS', 'RPC', 'QUORUM_LOST', 'REPLICATION_FAILING', 'COLLECTION_FULL'];
+
+/** Each feature depends on those before it, so its faults may be their consequences. A kind that is listed has its own place. */
+const CAUSES_FIRST = ['NODE', 'DISK', 'CERTIFICATES', 'NETWORK', 'SEEDS', 'MEMBERSHIP', 'QUORUM_LOST', 'ARBITER', 'RINGS', 'STATE', 'REPLICATION_FAILING',
+  'TOPICS', 'RPC', 'SERVICES', 'CACHES', 'COORDINATION_STALLED', 'DEFINITIONS_DIFFER', 'LOCK_STUCK', 'JOB_STUCK', 'COORDINATION', 'OPERATION_FAILING'];
+
+const isShared = ({ kind, feature }) => SHARED.includes(kind) || SHARED.includes(feature);
+const depth = ({ kind, feature }) => CAUSES_FIRST.indexOf(CAUSES_FIRST.includes(kind) ? kind : feature);
+
 /** An instance with a warning still gets requests. */
 export const serviceStatus = ({ passing, warning, critical }) =>
   passing + warning === 0 ? critical ? 'stopped' : 'unknown' : warning + critical ? 'degraded' : 'healthy';
 
-/** Returns each fault once, with the nodes that report it: the worst first, and then the oldest, which may have caused the others. */
+/** Returns each fault once, with the nodes that report it: causes before their consequences, and otherwise the oldest first. */
 function faults(answers, stoppedRings) {
   const reports = answers.flatMap(({ member, reasons }) => reasons.map(reason => ({ ...reason, member })))
     .sort((x, y) => Date.parse(x.since) - Date.parse(y.since));
@@ -27,7 +38,7 @@ function faults(answers, stoppedRings) {
   // Messages that differ only in their figures have the same cause.
   return [...Map.groupBy(reports, ({ kind, affected, message }) => JSON.stringify([kind, affected, message.replace(/\d+/g, '')]))]
     .map(([key, group]) => ({ ...group[0], key, members: group.map(report => report.member), status: hasStopped(group[0]) ? 'stopped' : 'degraded' }))
-    .sort((x, y) => (y.status === 'stopped') - (x.status === 'stopped'));
+    .sort((x, y) => depth(x) - depth(y));
 }
 
 function assess(answers = [], members = [], services = [], rings = []) {
@@ -37,8 +48,8 @@ function assess(answers = [], members = [], services = [], rings = []) {
   const stoppedServices = new Set(services.filter(service => serviceStatus(service.counts) === 'stopped').map(service => service.name));
   return {
     faults: found, stoppedRings, stoppedServices,
-    /** The status of each node that reports a fault. */
-    reporters: new Map(found.toReversed().flatMap(fault => fault.members.map(name => [name, fault.status]))),
+    /** The nodes that report a fault of their own. */
+    faulty: new Set(found.filter(fault => !isShared(fault)).flatMap(fault => fault.members)),
     /** The nodes whose failure or failing checks have stopped something. */
     missed: new Set([
       ...members.filter(member => member.services?.some(name => stoppedServices.has(name))).map(member => member.name),
@@ -53,9 +64,16 @@ export function useAssessment({ health, members, summary }) {
   const needsRings = health.data?.members.some(answer => answer.reasons.some(reason => reason.kind === 'RING_UNAVAILABLE'));
   const { data } = useReport(needsRings && 'rings', {}, members);
   const rings = needsRings ? data?.rings : undefined;
-  return useMemo(() => assess(health.data?.members, members.data, summary.data?.services, rings), [health.data, members.data, summary.data, rings]);
+  return useMemo(() => ({
+    ...assess(health.data?.members, members.data, summary.data?.services, rings),
+    /** The nodes that have just answered, and so are alive whatever else may be out of date. */
+    answering: new Set(health.error ? [] : health.data?.members.map(answer => answer.member)),
+  }), [health.data, health.error, members.data, summary.data, rings]);
 }
 
 export const Harm = preact.createContext();
 export const useHarm = () => useContext(Harm);
 export const harmful = isHarmful => isHarmful ? 'harmful' : '';
+
+/** The classes of an element that shows the status of a node. */
+export const nodeClasses = ({ missed, answering }, name) => harmful(missed.has(name)) + (answering.has(name) ? ' answering' : '');

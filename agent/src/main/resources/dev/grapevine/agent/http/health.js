@@ -1,12 +1,15 @@
 // What the nodes say about their own health: what is affected, since when, the cause, and the command that helps.
 import { serviceStatus, useHarm } from './harm.js';
 import { href } from './router.js';
-import { count, elements, facts, hint, labels, matches, memberLinks, moment, panel, progress, status, unanswered, usePaging } from './widgets.js';
+import { explain } from './terms.js';
+import { count, elements, facts, goodNews, hint, labels, matches, memberLinks, moment, panel, progress, status, unanswered, usePaging } from './widgets.js';
 
-const { a, article, code, details, div, h3, p, pre, span, summary } = elements;
+const { a, article, code, details, div, h3, pre, span, summary } = elements;
 
 /** A coordination group runs on the ring whose name is this and its own. */
 export const GROUP_RING = 'grapevine/group/';
+
+export const ringTitle = name => name.startsWith(GROUP_RING) ? 'group ' + name.slice(GROUP_RING.length) : 'ring ' + name;
 
 const VIEW_OF_FEATURE = { RINGS: 'rings', ARBITER: 'rings', STATE: 'state', TOPICS: 'topics', SERVICES: 'services', MEMBERSHIP: 'nodes' };
 const VIEW_OF_KIND = { JOB: 'jobs', LOCK: 'locks', RATE: 'limits' }; // by its first word
@@ -44,7 +47,7 @@ export function overallHealth({ health, members, services = [], harm }) {
     failed && count(failed, 'node') + ' failed',
     named(services.filter(service => serviceStatus(service.counts) === 'degraded').map(service => service.name), 'service', 'degraded'),
     silent && 'No answer from ' + count(silent, 'node')].filter(Boolean);
-  const isDown = stopped.length > 0 || harm.faults[0]?.status === 'stopped';
+  const isDown = stopped.length > 0 || harm.faults.some(fault => fault.status === 'stopped');
   return parts.length ? { status: isDown ? 'down' : 'degraded', message: a({ href: href('') }, parts.join(' · ')) } : null;
 }
 
@@ -52,25 +55,30 @@ function card(fault, shownIn) {
   const { key, kind, affected, since, message, command, members } = fault;
   const [view] = viewsOf(fault);
   return article({ key, class: 'reason is-' + fault.status },
-    h3(status(fault.status, words(kind)), ' ', span({ class: 'hint' }, 'runbook entry ', code(kind), view && view !== shownIn && [' · ', a({ href: href(view) }, 'see ' + view)])),
+    h3(status(fault.status, words(kind)), ' ', view && view !== shownIn && span({ class: 'hint' }, a({ href: href(view) }, 'see ' + view))),
     facts({ cause: message, affected: affected.length > 8 ? [details(summary(count(affected.length, 'name')), labels(affected))] : labels(affected),
       since: [moment(since)], 'reported by': memberLinks(members),
-      command: command && [pre({ class: 'command' }, command)] }));
+      command: command && [pre({ class: 'command' }, command)],
+      runbook: [span({ class: 'hint' }, code(kind), ' in Grapevine\'s docs/how-to/runbook.md')] }));
 }
 
 /** The reasons of all nodes, or of one `member`. With a `view`, only those that concern it, and nothing if there are none. */
-export function Health({ health, members, search = '', isStale, member, view, first = 10 }) {
+export function Health({ health, members, search = '', isStale, isAllClear, member, view, first = 10 }) {
   const [limit, more] = usePaging('reasons', first);
   const answers = (health.data?.members ?? []).filter(answer => !member || answer.member === member);
   const all = useHarm().faults.filter(fault => (!member || fault.members.includes(member)) && (!view || viewsOf(fault).includes(view)));
   const found = all.filter(fault => matches(search, fault.kind, words(fault.kind), fault.message, ...fault.affected, ...fault.members));
   if (view && !all.length) return null;
+  // Where not all fit, none that has stopped work gives way to one that has not.
+  const fitting = new Set(found.toSorted((x, y) => (y.status === 'stopped') - (x.status === 'stopped')).slice(0, limit));
+  const shown = found.filter(fault => fitting.has(fault));
   return panel('reasons', 'Health',
     progress(health),
     answers.length > 0 && !found.length && (all.length ? hint('No reason matches the search.')
       : isStale || health.error ? hint('Unknown: this page is not up to date.')
-      : p(status('healthy', answers.length === 1 ? answers[0].member + ' reports no problem.' : answers.length + ' nodes report no problem.'))),
-    div({ id: 'reasons' }, found.slice(0, limit).map(fault => card(fault, view))),
+      : goodNews(isAllClear || member, answers.length === 1 ? answers[0].member + ' reports no problem.' : answers.length + ' nodes report no problem.')),
+    div({ id: 'reasons' }, shown.map(fault => card(fault, view))),
     more(found.length),
+    explain(shown.map(fault => words(fault.kind) + ' ' + fault.message)),
     !view && unanswered(silentMembers(health.data, members).filter(([name]) => !member || name === member)));
 }

@@ -1,7 +1,8 @@
 // The instances of a service or a host, each with the reason for its health.
 import { useResource } from './api.js';
 import { harmful, useHarm } from './harm.js';
-import { elements, facts, h, hint, labels, memberLink, memberLinks, pairs, progress, serviceLink, status, usePaging } from './widgets.js';
+import { explain } from './terms.js';
+import { elements, facts, h, hint, labels, memberLink, memberLinks, pairs, progress, serviceLink, status, statusWord, usePaging } from './widgets.js';
 
 const { useEffect, useState } = preactHooks;
 const { b, details, div, li, p, pre, span, summary, ul } = elements;
@@ -32,7 +33,7 @@ function body(instance) {
   const hasChecks = instance.checks.length + host.checks.length > 0;
   return div({ class: 'body' },
     ul({ class: 'rows' },
-      host.failure !== null && li(status('failed'), div(b('Its host ', memberLink(host.name), ' has failed'), pre(host.failure.replaceAll('; ', '\n')),
+      host.failure !== null && li(status('failed'), div(b('Its host ', memberLink(host.name), ' has failed'), pre(host.failure.replaceAll('; ', '\n')), explain([host.failure]),
         hasChecks && hint('The results below are the last that it reported.'))),
       maintenance('Its host', host.maintenance),
       maintenance('This instance', instance.maintenance)),
@@ -64,7 +65,7 @@ export function Instances({ service, host, search }) {
   const present = ['critical', 'warning', 'passing'].filter(health => counts[health]);
   return div({ class: resource.error ? 'stale' : '' },
     progress(resource),
-    p({ class: 'counts ' + harmful(instances.some(instance => stoppedServices.has(instance.service))) }, present.map(health => status(health, counts[health] + ' ' + health))),
+    p({ class: 'counts ' + harmful(instances.some(instance => stoppedServices.has(instance.service))) }, present.map(health => status(health, counts[health] + ' ' + statusWord(health)))),
     !matching && hint(present.length ? 'No instance matches the search.' : 'No instance is registered.'),
     div({ id: 'instances' }, instances.map(instance => h(InstanceCard, {
       key: JSON.stringify([instance.host.name, instance.id]), instance,

@@ -31,7 +31,7 @@ function describeRun(run, isGone) {
 /** Returns a job's status, its word, and why the job does not run or succeed. */
 function condition(job, harm) {
   const ring = harm.stoppedRings.find(({ name }) => name === GROUP_RING + job.group);
-  if (ring) return ['stopped', 'stopped', ['Its group has stopped, so no node may run it. ', a({ href: href('rings', '', ring.name) }, 'See its ring.')]];
+  if (ring) return ['stopped', 'stopped', ['Its group has stopped, so no node may run it. ', a({ href: href('rings', '', ring.name) }, 'See why.')]];
   const fault = harm.faults.find(({ kind, affected, members }) => kind in FAULTS && affected.includes(job.name)
     && (!job.members.length || members.some(name => job.members.includes(name))));
   if (fault) return ['stopped', FAULTS[fault.kind], 'The ' + fault.message + '.'];

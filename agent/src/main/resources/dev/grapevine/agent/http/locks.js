@@ -3,6 +3,7 @@ import { useHarm } from './harm.js';
 import { Health, silentMembers } from './health.js';
 import { Repairs } from './repairs.js';
 import { usePagedReport } from './reports.js';
+import { explain } from './terms.js';
 import { duration, elements, grid, h, hint, matches, memberLink, memberLinks, panel, progress, status, unanswered } from './widgets.js';
 
 const { div, td, tr } = elements;
@@ -41,5 +42,6 @@ export function Locks({ health, members, search }) {
       div({ class: 'scroll wraps' }, grid('locks', ['lock', 'group', 'status', 'holder', ['held for', 'number'], ['fencing token', 'number'], ['waiting', 'rest'], ['', 'action']],
         found.map(uses => row(uses, faults)))),
       pages,
+      found.length > 0 && explain(['fencing token']),
       unanswered(silentMembers(resource.data, members))));
 }

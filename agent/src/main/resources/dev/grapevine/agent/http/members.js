@@ -1,7 +1,7 @@
 // The list of nodes and external hosts, unhealthy ones first.
-import { harmful, useHarm } from './harm.js';
+import { nodeClasses, useHarm } from './harm.js';
 import { href } from './router.js';
-import { elements, grid, hint, matches, memberLink, millis, panel, progress, severity, someLabels, status, usePaging } from './widgets.js';
+import { elements, grid, hint, matches, memberLink, millis, panel, progress, severity, someLabels, status, statusWord, usePaging } from './widgets.js';
 
 const { useMemo } = preactHooks;
 const { td, tr } = elements;
@@ -10,10 +10,10 @@ export const tagsOf = member => Object.entries(member.tags).filter(([, value]) =
 
 export const replacedNames = members => new Set(members.data?.filter(member => member.successor).map(member => member.name));
 
-/** Adds the external hosts, and to each node the health that it reports, or else that of its node checks, if that is not good. */
-function merge(members = [], hosts = [], reporters) {
-  const health = new Map(hosts.filter(host => host.health !== 'passing').map(host => [host.name, host.health]));
-  for (const [name, level] of reporters) health.set(name, level);
+/** Adds the external hosts, and to each node the health of its node checks, or else its own, if that is not good. */
+function merge(members = [], hosts = [], faulty) {
+  const health = new Map([...faulty].map(name => [name, 'degraded']));
+  for (const host of hosts) if (host.health !== 'passing') health.set(host.name, host.health);
   const external = hosts.filter(host => host.external).map(({ name, address }) => ({ name, address, status: 'external', tags: {} }));
   const rank = member => Math.max(severity(member.status), member.health ? severity(member.health) : -1);
   return [...members, ...external]
@@ -25,17 +25,17 @@ function merge(members = [], hosts = [], reporters) {
 export function Members({ members, summary, search, isGrapevine, isBrief, first = 50 }) {
   // A crawl of Bitcoin may find 100,000 members.
   const [limit, more] = usePaging('members', first, 1000);
-  const { missed, reporters } = useHarm();
-  const all = useMemo(() => merge(members.data, summary.data?.hosts, reporters), [members.data, summary.data, reporters]);
-  const found = all.filter(member => matches(search, member.name, member.address, member.status, member.health, ...member.details));
+  const harm = useHarm();
+  const all = useMemo(() => merge(members.data, summary.data?.hosts, harm.faulty), [members.data, summary.data, harm.faulty]);
+  const found = all.filter(member => matches(search, member.name, member.address, member.status, statusWord(member.health), ...member.details));
   const hasAddress = all.some(member => member.address !== member.name);
   const hasRtt = !isBrief && all.some(member => millis(member.rttMillis));
   return panel('members', 'Nodes',
     members.data ? !found.length && hint('No node matches the search.') : progress(members),
     grid('members', ['name', 'status', hasAddress && 'address', hasRtt && ['RTT', 'number'], [isGrapevine ? 'services, tags' : 'tags', 'rest']],
-      found.slice(0, limit).map(member => tr({ key: member.name, class: harmful(missed.has(member.name)) },
+      found.slice(0, limit).map(member => tr({ key: member.name, class: nodeClasses(harm, member.name) },
         td({ class: 'name' }, memberLink(member.name)),
-        td(status(member.status), member.health && [' ', status(member.health, member.health === 'stopped' ? 'work stopped' : member.health)]),
+        td(status(member.status), member.health && [' ', status(member.health)]),
         hasAddress && td({ class: 'short' }, member.address),
         hasRtt && td({ class: 'number' }, millis(member.rttMillis)),
         td({ class: 'rest' }, someLabels(member.details, href('nodes', member.name), isBrief ? 3 : 8))))),

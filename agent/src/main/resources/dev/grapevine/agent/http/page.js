@@ -39,14 +39,15 @@ const VIEWS = [
   { path: 'network', title: 'Network', list: Network, needs: 'isAgent' },
 ];
 
-/** Returns why the page may not show the present; empty if it does. */
+/** Returns why the page may not show the present; empty if it does. A node that is cut off or lags still knows its own health. */
 function staleness(state, ...others) {
   const failed = [state, ...others].find(resource => resource.error);
   const { error, isolatedSince, source } = state.data ?? {};
   if (state.error || failed && !error)
     return 'No updates: ' + failed.error + '.' + (failed.time ? ' This is the last known state, from ' + failed.time.toLocaleTimeString() + '.' : '');
   return error || (isolatedSince
-    ? 'No node has responded to ' + source + ' since ' + new Date(isolatedSince).toLocaleTimeString() + ': it may be partitioned, and this page out of date.' : '');
+    ? 'No node has responded to ' + source + ' since ' + new Date(isolatedSince).toLocaleTimeString()
+      + ': the others are down, or it is cut off from them. This page shows only what ' + source + ' knows.' : '');
 }
 
 function totals(members, summary) {
@@ -82,6 +83,8 @@ function App() {
   const component = route.name ? view?.item : view?.list;
   const title = cluster ?? (system ? system + ' · ' + source : 'Grapevine');
   const stale = staleness(state, members, summary);
+  const isLost = !!stale && !!(!isGrapevine || state.error || members.error || health.error); // no node answers
+  const certainty = { isStale: !!stale, isLost, isIsolated: !isLost && !!state.data?.isolatedSince, isAllClear: !stale && !banner && !!health.data };
   const address = href(route.view, route.name);
 
   useEffect(() => { document.title = (route.name || view?.title || 'Not found') + ' · ' + title; }, [address, title]);
@@ -102,11 +105,11 @@ function App() {
       nav({ 'aria-label': 'Views' }, views.map(other => a({ href: href(other.path), 'aria-current': other === view ? 'page' : null }, other.title))),
       input({ id: 'search', type: 'search', placeholder: 'Search this view', 'aria-label': 'Search this view', value: route.search,
         disabled: route.view === 'network', onInput: event => setSearch(event.target.value) }),
-      banner && !stale && p({ id: 'health', role: 'status', class: 'is-' + banner.status }, banner.message),
+      banner && !isLost && p({ id: 'health', role: 'status', class: 'is-' + banner.status }, banner.message),
       p({ id: 'error', role: 'alert' }, stale)),
     main({ ref: content, tabIndex: -1 },
       !system ? progress(state)
-        : component ? h(component, { key: address, ...route, ...flags, isStale: !!stale, warnings, health, members, summary, conditions: banner?.conditions })
+        : component ? h(component, { key: address, ...route, ...flags, ...certainty, warnings, health, members, summary, conditions: banner?.conditions })
         : hint('There is no such view.')));
   return h(Harm.Provider, { value: harm }, h(RepairScope, { server: state.data }, page));
 }

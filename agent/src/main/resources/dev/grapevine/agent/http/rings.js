@@ -1,9 +1,10 @@
 // The rings: their voters, who owns how many keys, and why one has stopped.
-import { harmful } from './harm.js';
+import { harmful, useHarm } from './harm.js';
 import { GROUP_RING, silentMembers } from './health.js';
 import { replacedNames } from './members.js';
 import { Repairs, forceLeave } from './repairs.js';
 import { useReport } from './reports.js';
+import { explain } from './terms.js';
 import { count, elements, grid, h, hint, matches, memberLink, panel, percent, progress, severity, share, status, unanswered, usePaging } from './widgets.js';
 
 const { useState } = preactHooks;
@@ -19,6 +20,7 @@ function KeyOwner({ ring, name, members }) {
 
 function Ring({ ring, members, index }) {
   const [limit, more] = usePaging('ring-' + index, 20);
+  const { answering } = useHarm();
   const [key, setKey] = useState('');
   const voters = ring.members.filter(member => member.voter);
   // A voter counts even after it has been replaced.
@@ -35,7 +37,7 @@ function Ring({ ring, members, index }) {
       ring.status !== 'unknown' && span({ class: 'hint' }, ring.arbiter ? 'exclusive, with an arbiter' : ring.expected ? 'exclusive, for ' + count(ring.expected, 'node') : 'not exclusive')),
     ring.problems.map(problem => p({ class: hasStopped ? 'stopped' : 'warning' }, problem)),
     div({ class: 'scroll wraps ' + harmful(hasStopped) }, grid('ring-' + index, ['node', 'status', voters.length > 0 && 'voter', ['weight', 'number'], 'keys', [hasProblems ? 'problem' : '', 'rest']],
-      rows.slice(0, limit).map(member => tr({ key: member.name },
+      rows.slice(0, limit).map(member => tr({ key: member.name, class: answering.has(member.name) ? 'answering' : '' },
         td({ class: 'name' }, memberLink(member.name)),
         td(status(member.status)),
         voters.length > 0 && td({ class: 'short' }, member.voter ? 'yes' : 'no'),
@@ -56,5 +58,6 @@ export function Rings({ members, search }) {
   return div({ class: resource.error ? 'stack stale' : 'stack' },
     progress(resource) || !found.length && panel('rings', 'Rings', hint(search ? 'No ring matches the search.' : 'No node has opened a ring.')),
     found.map((ring, index) => h(Ring, { key: ring.name, ring, members, index })),
+    explain(found.flatMap(ring => ['ring', ...ring.problems, ...ring.members.flatMap(member => [member.voter ? 'exclusive voter' : '', member.problem]), ring.arbiter ? 'arbiter' : ''])),
     unanswered(silentMembers(resource.data, members)));
 }

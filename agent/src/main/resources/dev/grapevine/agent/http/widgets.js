@@ -33,9 +33,15 @@ export const severity = name => SEVERITIES.get(name) ?? 1;
 export const tally = members => [...Map.groupBy(members, member => member.status)].sort(([x], [y]) => severity(y) - severity(x))
   .map(([status, group]) => group.length + ' ' + status).join(', ');
 
+/** The API calls a failing check critical, but it is not while another instance does the work. */
+export const statusWord = name => name === 'critical' ? 'failing' : name;
+
 /** A status as a word, a symbol and a color. */
-export const status = (name, text = name) => span({ class: 'status ' + name }, text);
+export const status = (name, text = statusWord(name)) => span({ class: 'status ' + name }, text);
 export const hint = (...children) => p({ class: 'hint' }, ...children);
+
+/** Good news about one part is green only if nothing else is wrong, so that nobody takes it for an all-clear. */
+export const goodNews = (isAllClear, text) => isAllClear ? p(status('healthy', text)) : hint(text);
 export const memberLink = name => a({ href: href('nodes', name) }, name);
 export const serviceLink = name => a({ href: href('services', name) }, name);
 export const labels = texts => texts.map(text => [span({ class: 'label' }, text), ' ']);

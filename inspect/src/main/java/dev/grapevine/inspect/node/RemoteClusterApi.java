@@ -14,16 +14,13 @@ import dev.grapevine.agent.http.EventStream;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.Route;
 import dev.grapevine.agent.http.ServerStatus;
-import dev.grapevine.inspect.SnapshotDiff;
 import dev.grapevine.management.HealthReport;
-import dev.grapevine.management.MembersReport.MemberInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** Serves the agent's dashboard for a cluster that this process is no member of. */
 public final class RemoteClusterApi {
@@ -32,6 +29,8 @@ public final class RemoteClusterApi {
 
     private final RemoteCluster cluster;
     private final EventStream events = new EventStream();
+    private final MemberEvents memberEvents = new MemberEvents();
+    private boolean hasContact = true; // only the polling thread uses it
 
     public RemoteClusterApi(RemoteCluster cluster) {
         this.cluster = cluster;
@@ -55,6 +54,14 @@ public final class RemoteClusterApi {
         RemoteCluster.Snapshot before = cluster.latest();
         cluster.poll();
         RemoteCluster.Snapshot now = cluster.latest();
+        String error = cluster.error();
+        if (hasContact && error != null) publishContact("lost", "no node of the cluster answers: " + error);
+        if (!hasContact && error == null)
+            publishContact(
+                    "regained",
+                    now.health().member() + " answers, after "
+                            + Duration.between(before.time(), now.time()).toSeconds() + " s without an answer");
+        hasContact = error == null;
         if (!now.health().member().equals(before.health().member()))
             events.publish(
                     "state",
@@ -64,20 +71,12 @@ public final class RemoteClusterApi {
                             now.health().member(),
                             "this page had its data from " + before.health().member() + " until now",
                             List.of()));
-        Map<String, String> statuses =
-                before.members().stream().collect(Collectors.toMap(MemberInfo::name, MemberInfo::status));
-        for (MemberInfo member : now.members()) {
-            String old = statuses.getOrDefault(member.name(), "unknown");
-            if (!old.equals(member.status()))
-                events.publish(
-                        "member",
-                        new ClusterEvent(
-                                ClusterEvent.now(),
-                                SnapshotDiff.kind(old, member.status()),
-                                member.name(),
-                                "its address is " + member.address(),
-                                member.evidence().isEmpty() ? List.of() : List.of(member.evidence())));
-        }
+        for (ClusterEvent event : memberEvents.between(
+                before.members(), now.members(), now.health().member())) events.publish("member", event);
+    }
+
+    private void publishContact(String kind, String message) {
+        events.publish("state", new ClusterEvent(ClusterEvent.now(), kind, "contact", message, List.of()));
     }
 
     private ServerStatus status() {

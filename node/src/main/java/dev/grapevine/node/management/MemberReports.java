@@ -89,7 +89,8 @@ record MemberReports(
                 describe(services.get().nodeChecks(member.name())),
                 evidence.isEmpty() ? "" : evidence.getLast().describe(),
                 member.status() == Status.FAILED ? successors.getOrDefault(member.name(), "") : "",
-                suspectedBy(member, evidence));
+                suspectedBy(member, evidence),
+                member.generation());
     }
 
     /** Every node soon lists a suspect as such, but only the reporters and confirmers have probed it. */
