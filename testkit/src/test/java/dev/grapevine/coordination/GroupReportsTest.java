@@ -55,7 +55,7 @@ class GroupReportsTest {
         });
     }
 
-    @GrapevineTest(nodes = 3)
+    @GrapevineTest(nodes = 3, seeds = 2)
     void aRemovalSaysHowManyNodesMustStartAndThenNobodyWaitsForTheRemoved(SimulatedCluster cluster) {
         start(cluster);
         crashTheMajority(cluster);
@@ -72,13 +72,13 @@ class GroupReportsTest {
                     .contains("stays stopped until you start 1 more node,");
         cluster.runFor(ofSeconds(10));
 
-        assertThat(cluster.node(0).health().reason(Kind.COORDINATION_STALLED)).isEmpty();
+        assertThat(cluster.node(0).health().reasons()).noneMatch(reason -> reason.message().matches(".*node-[12].*"));
         assertThat(cluster.node(0).health().has(Kind.RING_UNAVAILABLE)).isTrue();
         cluster.add();
         group(cluster, 0).available(ofSeconds(30)).join();
     }
 
-    @GrapevineTest(nodes = 3)
+    @GrapevineTest(nodes = 3, seeds = 2)
     void everyFallbackIsAlsoCountedAsAllowedOrDenied(SimulatedCluster cluster) {
         start(cluster);
         RateLimit limit = RateLimit.of(1000, ofMinutes(1));
@@ -100,7 +100,7 @@ class GroupReportsTest {
                         new LimiterInfo("shop", "open", "node-0", limit.toString(), 5, 0, 5, "failing_open"));
     }
 
-    @GrapevineTest(nodes = 3)
+    @GrapevineTest(nodes = 3, seeds = 2)
     void aJobThatOverrunsItsPeriodIsLateAndNotFailingLikeItsNeighbor(SimulatedCluster cluster) {
         start(cluster);
         scheduleFailing(cluster, "broken");
@@ -123,7 +123,7 @@ class GroupReportsTest {
                 .doesNotContain("slow");
     }
 
-    @GrapevineTest(nodes = 3)
+    @GrapevineTest(nodes = 3, seeds = 2)
     void aFaultDoesNotInheritTheTimeOfOneThatHasEnded(SimulatedCluster cluster) {
         start(cluster);
         scheduleFailing(cluster, "first");
@@ -149,7 +149,7 @@ class GroupReportsTest {
                 .isAfter(between);
     }
 
-    @GrapevineTest(nodes = 3)
+    @GrapevineTest(nodes = 3, seeds = 2)
     void theJobOfAStoppedGroupIsStoppedAndItsRunOnADeadNodeIsUnknown(SimulatedCluster cluster) {
         start(cluster);
         group(cluster, 2).jobs().schedule("j", Schedule.fixedRate(ofSeconds(5)), run -> cluster.runFor(ofMinutes(5)));

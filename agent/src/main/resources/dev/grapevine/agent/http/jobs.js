@@ -49,7 +49,7 @@ function card(job, index, isAlone) {
   return article({ key: JSON.stringify([job.group, job.name]), class: 'job reason is-' + level + ' ' + harmful(level === 'stopped') },
     h3(a({ href: href('jobs', job.name) }, job.name), status(level, word)),
     job.explanation && p({ class: 'why' }, job.explanation, ' ',
-      job.status === 'stopped' && a({ href: href('rings', '', GROUP_RING + job.group) }, 'See its ring.')),
+      job.status === 'stopped' && a({ href: href('rings', '', GROUP_RING + job.group) }, 'See why.')),
     facts({
       'last run': last ? [moment(last.started)] : 'none yet',
       outcome: last && [status(last.status, last.text), last.lane && [' on ', memberLink(last.lane)], last.took && (last.outcome === 'running' ? ' for ' : ' in ') + last.took],
