@@ -129,6 +129,13 @@ class DashboardPagesIT {
                                     == 1);
             awaitColor(".reason:has-text('RATE_LIMIT_FAILING')", "border-left-color", RED);
             photograph("failing-closed");
+            page.click("nav a:text-is('Rings')");
+            page.click("button:has-text('Remove the 2 failed nodes') >> nth=0");
+            browser.awaitText("#repair", "stays stopped until you start 1 more node");
+            page.check("#repair input");
+            page.click("#repair .primary");
+            browser.awaitText("#repair", "Done");
+            browser.awaitText("#repair", "stays stopped until you start 1 more node");
             assertThat(requests).isNotEmpty().allMatch(url -> url.startsWith(origin + "/") || url.startsWith("data:"));
         }
     }

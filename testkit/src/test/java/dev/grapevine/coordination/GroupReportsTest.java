@@ -72,7 +72,8 @@ class GroupReportsTest {
                     .contains("stays stopped until you start 1 more node,");
         cluster.runFor(ofSeconds(10));
 
-        assertThat(cluster.node(0).health().reasons()).noneMatch(reason -> reason.message().matches(".*node-[12].*"));
+        assertThat(cluster.node(0).health().reasons())
+                .noneMatch(reason -> reason.message().matches(".*node-[12].*"));
         assertThat(cluster.node(0).health().has(Kind.RING_UNAVAILABLE)).isTrue();
         cluster.add();
         group(cluster, 0).available(ofSeconds(30)).join();
