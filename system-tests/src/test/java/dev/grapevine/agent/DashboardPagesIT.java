@@ -127,8 +127,8 @@ class DashboardPagesIT {
                             && page.locator(".limiter.is-stopped:has-text('failing closed')")
                                             .count()
                                     == 1);
-            awaitColor(".reason:has-text('RATE_LIMIT_FAILING')", "border-left-color", RED);
-            photograph("failing-closed");
+            browser.awaitColor(".reason:has-text('RATE_LIMIT_FAILING')", "border-left-color", RED);
+            browser.photograph("failing-closed");
             page.click("nav a:text-is('Rings')");
             page.click("button:has-text('Remove the 2 failed nodes') >> nth=0");
             browser.awaitText("#repair", "stays stopped until you start 1 more node");
