@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -20,6 +21,7 @@ final class Book {
             Pattern.compile("(docs/.*|[^/]*|examples/[^/]*/README|deploy/.*/README)\\.md");
     private static final Pattern ITEM = Pattern.compile("( *)[*-] (?:\\[(.+?)]\\(([^)#]+\\.md)\\).*|([^\\[]+))");
     private static final Pattern LINK = Pattern.compile("(?<=]\\(|]: |\\b(?:href|src|srcset)=\")[\\w./-]+(?=[#)\"\\s])");
+    private static final Pattern NAME_IN_CODE = Pattern.compile("(?<=[.(<])[A-Za-z]+[a-z][A-Z]\\w+|\\b[A-Za-z]+[a-z][A-Z]\\w+(?=[.(<])");
     private static final Pattern PICTURE = Pattern.compile(".*\\.(png|svg|gif|jpg|webp)");
 
     private final Path out;
@@ -93,7 +95,7 @@ final class Book {
 
     private String markdownOf(Path file) throws IOException {
         String name = file.getFileName().toString();
-        if (name.endsWith(".md")) return withLinksIntoTheBook(file, Files.readString(file));
+        if (name.endsWith(".md")) return withSearchableNames(withLinksIntoTheBook(file, Files.readString(file)));
         String heading = "# " + name + "\n\nThis is `" + file + "` in the repository.\n\n";
         if (Files.isDirectory(file))
             try (Stream<Path> entries = Files.list(file)) {
@@ -110,6 +112,17 @@ final class Book {
         } catch (CharacterCodingException binary) {
             return heading + "It is not a text file.\n";
         }
+    }
+
+    /** The search splits text only at spaces, so it would not find the method in {@code builder.bind()}. */
+    private static String withSearchableNames(String markdown) {
+        StringBuilder page = new StringBuilder();
+        for (String section : markdown.split("(?m)^(?=##+ )")) {
+            List<String> names = NAME_IN_CODE.matcher(section).results().map(MatchResult::group).distinct().toList();
+            page.append(section);
+            if (!names.isEmpty()) page.append("\n\n<p hidden>" + String.join(" ", names) + "</p>\n\n");
+        }
+        return page.toString();
     }
 
     /** A link to a file that does not exist stays as it is, for the link checker to report. */

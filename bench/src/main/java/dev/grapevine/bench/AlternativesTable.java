@@ -22,11 +22,11 @@ record AlternativesTable(Results membership, Results topics, Results state, Resu
                 |---|---|---|---|---|---|
                 | what it is | Java library, agent | Java library | Java data grid | Go library | servers and agents |
                 | who decides membership | gossip | a coordinator | the oldest node | gossip | gossip; Raft for the catalog |
-                | **choose it for** | CRDTs without servers, simulation tests, evidence for failures \
+                | **choose it for** | jobs, locks and CRDTs without servers, simulation tests, evidence for failures \
                 | agreed views, total order, IP multicast \
                 | data larger than one heap, SQL, clients in other languages \
                 | membership alone, without a JVM \
-                | locks, check-and-set, ACLs, a service mesh, several datacenters |
+                | locks on servers, check-and-set, ACLs, a service mesh, several datacenters |
                 | years in production | none | **many** | **many** | **many** | **many** |
                 """
                 + row("a killed node is seen by all, s", membership, many, Figure.DETECTION_SECONDS)

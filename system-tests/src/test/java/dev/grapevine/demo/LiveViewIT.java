@@ -37,6 +37,10 @@ class LiveViewIT {
             spread(browser, 30);
             page.check("[value=push]");
             spread(browser, 30);
+            page.reload();
+            browser.awaitText("#outcome", "All 30 nodes");
+            assertThat(page.evaluate("() => runs.closest('.scroll').scrollWidth - runs.closest('.scroll').clientWidth"))
+                    .isEqualTo(0);
             assertThat(page.locator("#runs td:first-child").allInnerTexts()).containsExactly("push", "push-pull");
             browser.awaitText("#redundant-part", "29 times for 29 nodes");
             browser.awaitText("#load-part", "packets per round");
@@ -82,6 +86,14 @@ class LiveViewIT {
                 press(page, "Enter", 1);
                 browser.awaitText("#outcome", "All 7 nodes know the rumor");
 
+                page.check("[value=pull]");
+                browser.awaitText("#outcome", "8 nodes know each other");
+                page.click("#cut");
+                browser.awaitText("#cut", "Heal");
+                page.click("#rumor");
+                browser.awaitText("#outcome", "Round");
+                for (int node = 0; node < 4; node++) page.request().post(demo.address + "/demo/kill?node=" + node);
+                browser.awaitText("#outcome", "The rumor has died");
                 assertThat(page.evaluate("document.documentElement.scrollWidth"))
                         .isEqualTo(375);
             }

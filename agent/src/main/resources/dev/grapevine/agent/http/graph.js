@@ -10,7 +10,7 @@ const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
 const NO_EDGES = [];
 
 /** A status has a shape as well as a color. The others are discs. */
-const SHAPES = { suspect: 'triangle', failed: 'diamond', stopped: 'diamond', degraded: 'rectangle', down: 'rectangle' };
+const SHAPES = { suspect: 'triangle', failed: 'diamond', stopped: 'diamond', killed: 'diamond', degraded: 'rectangle', down: 'rectangle' };
 const HOLLOW = ['unknown', 'uninformed', 'left', 'replaced'];
 
 /** Returns where the nodes of one group lie around the origin: on a circle, or like the seeds of a sunflower. */

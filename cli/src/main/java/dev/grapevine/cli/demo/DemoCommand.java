@@ -14,7 +14,7 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.runtime.DatagramFilter;
-import dev.grapevine.sim.epidemic.Summary;
+import dev.grapevine.sim.epidemic.LinkReliability;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -103,7 +103,8 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--loss",
             paramLabel = "P",
-            description = "Fraction of UDP packets to drop, such as 20%% (default: 0).")
+            description =
+                    "Fraction of UDP packets to drop, such as 20%%; with --ui, of the calls and their answers (default: 0).")
     private double loss;
 
     @Option(names = "--kill", paramLabel = "N", description = "Nodes that crash while the rumor spreads (default: 0).")
@@ -373,8 +374,10 @@ public final class DemoCommand implements Callable<Integer> {
 
     /** Returns the number of periods that the epidemic model predicts, or null if loss is too high to estimate it. */
     private @Nullable Double expectedPeriods() {
-        Summary theory = options().theory(nodeCount, nodeCount, loss);
-        return theory == null ? null : (Double) theory.rounds().mean();
+        double push = Math.pow(1 - loss, 3); // three packets: offer, request and payload
+        if (push * (1 - loss) < 0.01) return null;
+        LinkReliability link = new LinkReliability(push, 1 - loss, push); // a pull is a digest, and then a push
+        return options().theory(nodeCount, nodeCount, link).rounds().mean();
     }
 
     /** Sums the metrics of all nodes. They are read concurrently, because each read waits for a busy event loop. */

@@ -58,7 +58,9 @@ record DemoResult(
         page.summary(this, "exchange", "fanout", "killed", "detected");
         page.text("Periods of " + Numbers.millis(intervalMillis) + "; theory expects " + Numbers.format(expectedPeriods)
                 + " of them: " + exchange + ", fan-out " + fanout + ", periodic ticks at random phases."
-                + " Real nodes are often faster, since their probes spread rumors too.");
+                + (loss == 0
+                        ? ""
+                        : " With loss, real nodes also wait to retry a request, and probes repair a late rumor."));
         page.records("Detected crashes", failures);
         page.plain(Output.bold("Propagation tree"));
         page.propagationTree(

@@ -10,7 +10,6 @@ import dev.grapevine.sim.epidemic.LinkReliability;
 import dev.grapevine.sim.epidemic.Summary;
 import java.time.Duration;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What all nodes of a demo are started with.
@@ -24,17 +23,12 @@ record GossipOptions(int nodes, int fanout, GossipMode exchange, Duration interv
     }
 
     /**
-     * Returns what the epidemic model predicts, or null if the loss is too high to estimate it.
+     * Returns what the epidemic model predicts.
      *
      * @param peers the nodes among which a node chooses whom to call, including itself
      * @param reachable those of them that can get the rumor
-     * @param loss the fraction of packets that are lost
      */
-    @Nullable
-    Summary theory(int peers, int reachable, double loss) {
-        double push = Math.pow(1 - loss, 3); // three packets: offer, request and payload
-        if (push * (1 - loss) < 0.01) return null;
-        LinkReliability link = new LinkReliability(push, 1 - loss, push); // a pull is a digest, and then a push
+    Summary theory(int peers, int reachable, LinkReliability link) {
         Epidemic epidemic = new Epidemic(
                 peers, reachable, Exchange.of(exchangeName()), Math.clamp(peers - 1, 1, fanout), Clock.PERIODIC, link);
         // A fixed seed keeps the estimate reproducible.

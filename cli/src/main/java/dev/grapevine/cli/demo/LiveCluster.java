@@ -8,6 +8,7 @@ import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.rumor.RumorMessage;
+import dev.grapevine.sim.epidemic.LinkReliability;
 import dev.grapevine.sim.epidemic.Summary;
 import dev.grapevine.stack.NodeMachine;
 import java.io.IOException;
@@ -105,7 +106,12 @@ final class LiveCluster implements AutoCloseable {
         return running.get(node);
     }
 
+    /**
+     * Sets the chance that a digest is lost. Those are the textbook's messages: one for a push, and two for a pull. If
+     * the failure detector lost its packets too, its mistakes would be what the visitor measures.
+     */
     synchronized void setLoss(double loss) {
+        if (rumor != null && loss != this.loss) rumor.note("loss changed");
         this.loss = loss;
     }
 
@@ -115,6 +121,7 @@ final class LiveCluster implements AutoCloseable {
 
     /** Cuts the network between the first half of the nodes and the second, or heals it. */
     synchronized void setCut(boolean isCut) {
+        if (rumor != null && isCut) rumor.note("cut");
         this.isCut = isCut;
     }
 
@@ -136,10 +143,11 @@ final class LiveCluster implements AutoCloseable {
                     .filter(node -> reaches(origin, node) || statuses[origin][node] != Status.FAILED)
                     .count();
         }
-        Summary theory = options.theory(peers, reachable, loss());
+        Summary theory = options.theory(peers, reachable, LinkReliability.withLoss(loss()));
         RumorTrace trace;
         synchronized (this) {
             rumor = trace = new RumorTrace(options, loss, origin, running, reachable, theory);
+            if (isCut) trace.note("cut");
         }
         nodes.get(origin).gossip(Codec.STRING, trace.id).join();
     }
@@ -202,9 +210,9 @@ final class LiveCluster implements AutoCloseable {
             Integer to = sockets.indexOf(address);
             synchronized (LiveCluster.this) {
                 packets[node]++;
-                if (to == null || joined.cardinality() < options.nodes())
-                    return true; // loss would only delay the start
-                boolean arrives = reaches(node, to) && random.nextDouble() >= loss;
+                if (to == null) return true; // a node that is still starting
+                boolean mayBeLost = messages.stream().anyMatch(RumorMessage.Digest.class::isInstance);
+                boolean arrives = reaches(node, to) && !(mayBeLost && random.nextDouble() < loss);
                 if (rumor != null)
                     for (RumorMessage message : messages) rumor.onSent(node, to, message, isRound, !arrives);
                 return arrives;

@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,7 @@ final class RumorTrace {
      * @param payloads the packets that were sent with the rumor itself
      * @param theory the nodes that the model expects to know it, at the start and after each round
      * @param theoryRounds the mean of {@code lastRound} in the model
+     * @param notes what has happened to the cluster meanwhile that the model does not cover
      */
     record View(
             String id,
@@ -57,7 +60,8 @@ final class RumorTrace {
             List<Integer> redundant,
             int payloads,
             List<Double> theory,
-            @Nullable Double theoryRounds,
+            double theoryRounds,
+            List<String> notes,
             List<Packet> packets) {}
 
     /** The text of the rumor. */
@@ -67,7 +71,7 @@ final class RumorTrace {
     private final GossipOptions options;
     private final double loss;
     private final int origin;
-    private final @Nullable Summary theory;
+    private final Summary theory;
     private final int reachable;
     private final long startNanos = System.nanoTime();
     private final @Nullable Double[] informedAt;
@@ -75,6 +79,7 @@ final class RumorTrace {
     private final BitSet isUnderway = new BitSet();
     private final List<Integer> redundant = new ArrayList<>();
     private final Deque<Packet> packets = new ArrayDeque<>();
+    private final Set<String> notes = new LinkedHashSet<>();
     private int packetCount;
     private int payloads;
 
@@ -84,8 +89,7 @@ final class RumorTrace {
      * @param running the nodes to wait for
      * @param reachable the number of nodes that the theory is for
      */
-    RumorTrace(
-            GossipOptions options, double loss, int origin, BitSet running, int reachable, @Nullable Summary theory) {
+    RumorTrace(GossipOptions options, double loss, int origin, BitSet running, int reachable, Summary theory) {
         this.options = options;
         this.loss = loss;
         this.origin = origin;
@@ -122,7 +126,12 @@ final class RumorTrace {
         awaited.clear(node);
     }
 
+    void note(String disturbance) {
+        if (!awaited.isEmpty()) notes.add(disturbance);
+    }
+
     void onKilled(int node) {
+        note("node killed");
         awaited.clear(node);
     }
 
@@ -151,12 +160,11 @@ final class RumorTrace {
                 times,
                 List.copyOf(redundant),
                 payloads,
-                theory == null
-                        ? List.of()
-                        : Arrays.stream(theory.curve())
-                                .mapToObj(share -> share * reachable)
-                                .toList(),
-                theory == null ? null : (Double) theory.rounds().mean(),
+                Arrays.stream(theory.curve())
+                        .mapToObj(share -> share * reachable)
+                        .toList(),
+                theory.rounds().mean(),
+                List.copyOf(notes),
                 packets.stream().filter(packet -> packet.id() > afterPacket).toList());
     }
 }

@@ -15,7 +15,7 @@ import java.util.List;
 
 /**
  * Sits between a node and its sockets, to see and to drop what the node sends. It lets no TCP connection through, so
- * the node sends everything over UDP, as it does behind a firewall, and no packet escapes the loss or a cut.
+ * the node sends everything over UDP, as it does behind a firewall, and no packet escapes a cut.
  */
 final class TappedMachine implements Machine {
     /** Called on the node's event loop. */

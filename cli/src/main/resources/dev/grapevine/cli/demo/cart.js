@@ -33,7 +33,7 @@ export function Cart({ state, Action, write }) {
   return panel('cart', 'Concurrent writes',
     p('Every node has a copy of one shopping cart. The cart’s version vector says, for each node that has written, which of its writes the cart includes.'),
     div({ class: 'actions' },
-      Action('write', 'Write on both sides', isCut, () => Promise.all(writers.map((node, i) => write(node, [unused[i]])))),
+      Action('write', 'Write on both sides', isCut && writers.length === 2, () => Promise.all(writers.map((node, i) => write(node, [unused[i]])))),
       Action('merge', 'Merge the siblings', merger !== undefined, () => write(merger, []))),
     grid('cart', ['held by', 'cart', 'version vector'], cart.map(version => tr(
       td({ class: 'short' }, where(version)), td(labels(version.siblings)), td(code(vector(version)))))),

@@ -39,7 +39,7 @@ function Chart({ id, label, height, xLabel, x, series, yMax, unit = '' }) {
 }
 
 /** The axis of rounds is wide enough for all of these runs, and for what is expected of them. */
-const roundsShown = runs => Math.ceil(Math.max(8, ...runs.map(run => Math.max(run.round, (run.theoryRounds ?? 0) + 1))));
+const roundsShown = runs => Math.ceil(Math.max(8, ...runs.map(run => Math.max(run.round, run.theoryRounds + 1))));
 
 export function Informed({ runs }) {
   const shown = runs.slice(-MAX_COMPARED);
@@ -52,7 +52,7 @@ export function Informed({ runs }) {
   }
   return panel('informed', 'Nodes that know the rumor',
     h(Chart, { id: 'informed', label: 'Informed nodes by round; the table of rumors has the figures', height: 200, xLabel: 'round', x, yMax: 100, unit: ' %', series: [
-      { color: latest?.exchange ?? 'dim', dash: [5, 5], width: 1.5, values: x.map(round => latest?.theory.length ? expected(round) : null) },
+      { color: latest?.exchange ?? 'dim', dash: [5, 5], width: 1.5, values: x.map(round => latest?.notes.length === 0 ? expected(round) : null) },
       ...shown.map(run => ({ color: run.exchange, width: run === latest ? 3 : 1.2, values: measured(run) }))] }),
     hint('The thick line is this rumor, and the dashed line is the average that theory predicts for it. Thin lines are earlier rumors.'));
 }
@@ -65,7 +65,7 @@ export function Redundant({ runs }) {
     h(Chart, { id: 'redundant', label: 'Useful and redundant calls by round', height: 130, xLabel: 'round', x: x.map((at, i) => i === 0 ? 0 : i === x.length - 1 ? at - .5 : at), series: [
       { color: 'rumor', paths: bars(-1), values: ofRound(round => run.arrivals.filter(arrival => arrival > 0 && Math.floor(arrival) === round).length) },
       { color: 'dim', paths: bars(1), values: ofRound(round => run.redundant[round] ?? 0) }] }),
-    hint('Orange calls told a node the rumor. In grey calls both nodes knew it already. Those are small, because the rumor itself is sent only on request',
+    hint('Orange calls told a node the rumor, and in grey calls both knew it already. A call takes few bytes, since the rumor itself is sent only on request',
       run ? ': ' + count(run.payloads, 'time') + ' for ' + count(Math.max(0, run.arrivals.length - 1), 'node') + '.' : '.'));
 }
 
@@ -90,15 +90,16 @@ export function Runs({ runs }) {
     const most = run.arrivals[Math.ceil(.9 * run.nodes) - 1];
     const cell = text => td({ class: 'number' }, text);
     return tr({ key: run.id },
-      td({ class: 'short ' + run.exchange }, run.exchange), cell(run.nodes), cell(run.fanout), cell(Math.round(100 * run.loss) + ' %'),
-      cell(rounds(most)), cell(run.isDone ? rounds(run.round - most) : ''), cell(run.isDone ? rounds(run.round) : ''),
-      cell(rounds(run.theoryRounds)), cell(number(sum(run.redundant))));
+      td({ class: 'short ' + run.exchange }, run.exchange), cell(run.isDone ? rounds(run.round) : ''),
+      run.notes.length ? td({ class: 'number hint' }, run.notes.map(note => div(note))) : cell(rounds(run.theoryRounds)),
+      cell(rounds(most)), cell(run.isDone ? rounds(run.round - most) : ''), cell(number(sum(run.redundant))),
+      cell(run.informedAt.length), cell(run.fanout), cell(Math.round(100 * run.loss) + ' %'));
   };
-  const columns = ['nodes', 'fanout', 'loss', 'rounds for the first 90 %', 'for the last 10 %', 'for all', 'for all, in theory', 'redundant calls'];
+  const columns = ['rounds', 'in theory', 'for the first 90\u00a0%', 'for the last 10\u00a0%', 'redundant calls', 'nodes', 'fanout', 'loss'];
   return panel('runs', 'Why push-pull beats push',
     elements.p('Start a rumor with push, and another with push-pull. Push is slow at the end: nearly every call reaches a node that knows already, and the last nodes '
       + 'can only wait until somebody happens to pick them. With push-pull they ask, and nearly every peer has the answer. '
       + 'It also starts faster, because a node passes the rumor on both when it calls and when it is called.'),
     runs.length > 0 && div({ class: 'scroll', tabIndex: 0 }, grid('runs', ['exchange', ...columns.map(name => [name, 'number'])], runs.map(row).reverse())),
-    runs.length > 0 && hint('Peers are chosen at random, so a single rumor may take a few rounds more or less than the average in theory.'));
+    runs.length > 0 && hint('Peers are chosen at random, so a single rumor takes more or fewer rounds than the average in theory. The theory does not cover a cluster that is cut, or changed while the rumor spreads.'));
 }

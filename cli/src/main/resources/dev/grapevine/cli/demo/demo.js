@@ -7,13 +7,15 @@ import { change, useLiveState } from './live.js';
 import { Packets } from './packets.js';
 
 const { useMemo, useRef, useState } = preactHooks;
-const { b, button, div, fieldset, form, h1, input, label, legend, main, p, span } = elements;
+const { b, button, details, div, fieldset, form, h1, input, label, legend, main, p, span, summary } = elements;
 
 const EXCHANGES = {
   'push': 'With push, the caller tells the rumor if it knows it.',
   'pull': 'With pull, the caller asks for the rumor.',
   'push-pull': 'With push-pull, the caller tells the rumor if it knows it, and asks for it if it does not.',
 };
+
+const MAX_STORED_RUNS = 100; // the browser limits its storage
 
 const name = node => 'node-' + node;
 
@@ -38,7 +40,7 @@ function Settings({ state, send }) {
   return form({ id: 'settings' },
     fieldset(legend('Exchange'), Object.keys(EXCHANGES).map(exchange => label({ class: exchange },
       input({ type: 'radio', name: 'exchange', value: exchange, checked: values.exchange === exchange, onChange: () => apply('exchange', exchange) }), ' ' + exchange))),
-    slider('nodes', 'Nodes', 2, 300), slider('fanout', 'Fanout', 1, 5), slider('loss', 'Packet loss', 0, 50, ' %'),
+    slider('nodes', 'Nodes', 2, 300), slider('fanout', 'Fanout', 1, 5), slider('loss', 'Message loss', 0, 50, ' %'),
     hint('In each round of ' + duration(state.intervalMillis) + ', every node calls ' + count(values.fanout, 'random peer') + ', which is the fanout. ' + EXCHANGES[values.exchange]));
 }
 
@@ -48,9 +50,10 @@ function asShown(state) {
   if (!rumor) return null;
   const now = Math.max(0, rumor.roundAt(performance.now()) - rumor.flight);
   const knows = rumor.informedAt.map(round => round !== null && round <= now);
-  const isDone = rumor.lastRound !== null && now >= rumor.lastRound;
+  const hasDied = rumor.informedAt.some(round => round !== null) && nodes.every((node, i) => node.isKilled || rumor.informedAt[i] === null);
+  const isDone = !hasDied && rumor.lastRound !== null && now >= rumor.lastRound;
   const ahead = kind => rumor.packets.filter(packet => packet.kind === kind && packet.round > now);
-  return { ...rumor, knows, isDone, round: isDone ? rumor.lastRound : now,
+  return { ...rumor, knows, isDone, hasDied, packets: undefined, round: isDone ? rumor.lastRound : now,
     nodes: nodes.filter((node, i) => !node.isKilled || knows[i]).length,
     arrivals: rumor.informedAt.filter((_, i) => knows[i]).sort((x, y) => x - y),
     payloads: rumor.payloads - ahead('PAYLOAD').length,
@@ -59,6 +62,8 @@ function asShown(state) {
 
 function outcome(state, run) {
   if (state.joined < state.nodes.length) return 'Starting ' + state.nodes.length + ' nodes: ' + state.joined + ' know all others.';
+  if (state.nodes.every(node => node.isKilled)) return 'All nodes were killed. Start over.';
+  if (run?.hasDied) return 'The rumor has died: all nodes that knew it were killed.';
   if (!run) return state.nodes.length + ' nodes know each other. Click one, and start a rumor.';
   if (run.isDone) return 'All ' + run.nodes + ' nodes know the rumor after ' + run.round.toFixed(1) + ' rounds.';
   return 'Round ' + Math.floor(run.round + 1) + ': ' + run.arrivals.length + ' of ' + run.nodes + ' nodes know the rumor.';
@@ -68,19 +73,31 @@ function outcome(state, run) {
 function describe(state, index) {
   const { isKilled, suspectedBy, failedAt, evidence } = state.nodes[index];
   const views = [suspectedBy && 'suspected by ' + count(suspectedBy, 'node'), failedAt && 'declared failed by ' + count(failedAt, 'node')].filter(Boolean);
-  return name(index) + (isKilled ? ' was killed' : ' is running')
-    + (views.length ? ', and is ' + views.join(' and ') + '.' : isKilled ? ', and no node has noticed yet.' : '.') + (evidence ? ' Evidence from ' + evidence : '');
+  return [
+    p(name(index) + (isKilled ? ' was killed' : ' is running')
+      + (views.length ? ', and is ' + views.join(' and ') + '.' : isKilled ? ', and no node has noticed yet.' : '.')),
+    evidence && details(summary('The evidence'),
+      p('A node probes directly, and then asks others, the relays, to try for it. A NACK says that the relay got no answer either.'), p(evidence))];
+}
+
+/** Returns all rumors that this tab has seen. Those that have ended stay as they were, also after a reload. */
+function useRuns(run) {
+  const runs = useMemo(() => new Map(JSON.parse(sessionStorage.runs ?? '[]').map(run => [run.id, run])), []);
+  const hasEnded = run => run?.isDone || run?.hasDied;
+  if (run && !hasEnded(runs.get(run.id))) {
+    runs.set(run.id, run);
+    if (hasEnded(run)) sessionStorage.runs = JSON.stringify([...runs.values()].slice(-MAX_STORED_RUNS));
+  }
+  return [...runs.values()].map(other => hasEnded(other) || other.id === run?.id ? other : { ...other, notes: [...other.notes, 'not finished'] });
 }
 
 function Demo({ state, error }) {
   const [chosen, setChosen] = useState(0);
   const [refusal, setRefusal] = useState('');
   const graph = useRef();
-  const history = useRef(new Map()).current;
   const selected = chosen < state.nodes.length ? chosen : 0;
   const run = asShown(state);
-  if (run && !history.get(run.id)?.isDone) history.set(run.id, run);
-  const runs = [...history.values()];
+  const runs = useRuns(run);
 
   const send = (...request) => change(...request).then(() => setRefusal(''), failure => setRefusal(failure.message));
   const isReady = !error && state.joined === state.nodes.length;
@@ -88,10 +105,10 @@ function Demo({ state, error }) {
   // A disabled button would lose the keyboard's focus.
   const Action = (id, text, isPossible, act, style) => button({ id, type: 'button', class: style, 'aria-disabled': String(!isReady || !isPossible), onClick: () => isReady && isPossible && act() }, text);
   const looks = state.nodes.map((node, i) => ({ id: String(i), label: name(i), group: state.isCut ? SIDES[node.side] : undefined,
-    status: node.isKilled ? 'failed' : run?.knows[i] ? 'informed' : 'uninformed' }));
+    status: node.isKilled ? 'killed' : run?.knows[i] ? 'informed' : 'uninformed' }));
   const nodes = useMemo(() => looks, [JSON.stringify(looks)]);
   const select = id => setChosen(+id);
-  const key = (symbol, style, text) => span(b({ class: style, 'aria-hidden': true }, symbol), text);
+  const key = (symbol, style, text) => span(span({ class: 'symbol ' + style, 'aria-hidden': true }, symbol), text);
 
   return main(
     div(h1('Watch gossip spread'), hint('Each dot is a real Grapevine node with a UDP socket of its own on this machine. There is no master.')),
@@ -104,12 +121,12 @@ function Demo({ state, error }) {
           Action('kill', 'Kill ' + name(selected), isRunning, () => send('kill', { node: selected })),
           Action('cut', state.isCut ? 'Heal the cut' : 'Cut the cluster in two', true, () => send(state.isCut ? 'heal' : 'cut')),
           Action('restart', 'Start over', true, () => send('start', { nodes: state.nodes.length, fanout: state.fanout, exchange: state.exchange }))),
-        p({ id: 'outcome', role: 'status' }, outcome(state, run && history.get(run.id))),
+        p({ id: 'outcome', role: 'status' }, outcome(state, run && runs.find(({ id }) => id === run.id))),
         h(Graph, { id: 'graph', label: 'The nodes of the cluster', nodes, selected: String(selected), onSelect: select, onMove: select, handle: graph },
           h(Packets, { rumor: state.rumor, graph })),
-        div({ class: 'legend' }, key('○', 'uninformed', 'does not know'), key('●', 'informed', 'knows'), key('◆', 'failed', 'killed'),
-          key('—•', 'informed', 'packet with the rumor'), key('-·', 'uninformed', 'redundant call'), key('✕', 'failed', 'lost packet')),
-        p({ id: 'selected', class: 'hint' }, describe(state, selected))),
+        div({ class: 'legend' }, key('○', 'uninformed', 'does not know'), key('●', 'informed', 'knows'), key('◆', 'killed', 'killed'),
+          key('—•', 'informed', 'packet with the rumor'), key('-·', 'uninformed', 'redundant call'), key('✕', 'killed', 'lost')),
+        div({ id: 'selected', class: 'hint' }, describe(state, selected))),
       div(h(Informed, { runs }), h(Redundant, { runs }), h(Load, { state }))),
     div({ class: 'stage' },
       h(Runs, { runs }),

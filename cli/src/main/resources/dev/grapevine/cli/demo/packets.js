@@ -9,8 +9,8 @@ const stillness = matchMedia('(prefers-reduced-motion)');
 const hasRumor = packet => packet.kind === 'PAYLOAD';
 
 function draw(pen, packet, progress, graph, colors) {
-  const [from, to] = [packet.from, packet.to].map(node => graph.position(String(node)));
-  if (!from || !to) return;
+  const [from, to] = [packet.from, packet.to].map(node => graph?.position(String(node)));
+  if (!from || !to) return; // the graph is not drawn yet
   const end = packet.isLost ? .6 : 1;
   const at = fraction => [from.x + (to.x - from.x) * fraction, from.y + (to.y - from.y) * fraction];
   const [x, y] = at(stillness.matches ? end : Math.min(end, progress));

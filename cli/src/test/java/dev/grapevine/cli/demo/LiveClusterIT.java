@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.core.GossipMode;
+import dev.grapevine.sim.epidemic.LinkReliability;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -60,6 +61,7 @@ class LiveClusterIT {
                                             .sum()
                                     == 6);
             assertThat(informed(cut)).containsExactly(0, 1, 2);
+            assertThat(rumor(cut).notes()).containsExactly("cut");
             assertThat(rumor(cut).payloads()).isGreaterThanOrEqualTo(2);
             assertThat(cut.cart())
                     .extracting(version -> version.siblings() + " " + version.vector() + " at " + version.nodes())
@@ -100,13 +102,15 @@ class LiveClusterIT {
     }
 
     /** The bound is four standard errors of the mean, by the model's own deviation. */
-    @ParameterizedTest(name = "{0} with a fanout of {1}")
-    @CsvSource({"PUSH, 1", "PULL, 1", "PUSH_PULL, 1", "PUSH, 3"})
+    @ParameterizedTest(name = "{0} with a fanout of {1} and a loss of {2}")
+    @CsvSource({"PUSH, 1, 0", "PULL, 1, 0", "PUSH_PULL, 1, 0", "PUSH, 3, 0", "PUSH_PULL, 1, 0.3"})
     @Tag("long")
-    void realNodesTakeAsManyRoundsAsTheTheoryBesideThem(GossipMode exchange, int fanout) throws IOException {
+    void realNodesTakeAsManyRoundsAsTheTheoryBesideThem(GossipMode exchange, int fanout, double loss)
+            throws IOException {
         int nodes = 40;
         int rumors = 16;
         try (LiveCluster cluster = start(nodes, fanout, exchange, 300)) {
+            cluster.setLoss(loss);
             double total = 0;
             for (int origin = 0; origin < rumors; origin++) {
                 cluster.startRumor(origin);
@@ -114,7 +118,8 @@ class LiveClusterIT {
                 total += Objects.requireNonNull(trace.lastRound());
                 assertThat(trace.payloads()).isEqualTo(nodes - 1);
             }
-            var theory = Objects.requireNonNull(cluster.options.theory(nodes, nodes, 0))
+            var theory = cluster.options
+                    .theory(nodes, nodes, LinkReliability.withLoss(loss))
                     .rounds();
             assertThat(total / rumors).isCloseTo(theory.mean(), within(4 * theory.sd() / Math.sqrt(rumors)));
         }
