@@ -29,7 +29,8 @@ function createPlot(box, { series, format, steps }, onCursor) {
       { ...axis, size: 26, space: 95, values: (plot, ticks) => ticks.map(time => clock(time, ticks[1] - ticks[0] < 60 ? 'medium' : 'short')) },
       { ...axis, size: 70, incrs: steps, values: (plot, ticks) => ticks.map(format) }],
     scales: {
-      x: { range: (plot, from, until) => [Math.min(from, until - 60), until] }, // always at least a minute
+      // Always at least a minute. The bounds that uPlot proposes for a single sample are years apart.
+      x: { range: ({ data: [times] }) => times?.length ? [Math.min(times[0], times.at(-1) - 60), times.at(-1)] : [null, null] },
       y: { range: (plot, min, max) => [0, 1.1 * max || 1] } },
     series: [{}, ...Object.keys(series).map((_, i) => ({ width: 2, stroke: color(COLORS[i]), dash: DASHES[i], points: { size: 4, fill: color(COLORS[i]) } }))],
     hooks: { setCursor: [plot => onCursor(plot.cursor.idx)] },

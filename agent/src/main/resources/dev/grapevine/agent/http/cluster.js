@@ -64,7 +64,8 @@ function model({ members, health, harm, suspicions, isLost, isIsolated, search }
   const zoneOf = member => hasZones ? member.tags.zone || 'no zone' : '';
   const suspects = present.filter(member => ['suspect', 'failed'].includes(member.status))
     .map(member => ({ ...member, by: suspicions.get(member.status + ' ' + member.name) ?? [] }));
-  const paths = brokenPaths(answers, new Set(present.filter(member => member.status !== 'failed').map(member => member.name)));
+  const live = new Set(present.filter(member => member.status !== 'failed').map(member => member.name));
+  const paths = brokenPaths(answers, live);
   const notable = search ? present.map(member => member.name).filter(name => matches(search, name)).sort((x, y) => x.length - y.length)
     : [...suspects.map(member => member.name), ...paths.flatMap(({ targets }) => targets.length === 1 ? targets : [])];
   const named = new Set([...new Set(notable)].slice(0, MAX_NAMED));
@@ -74,7 +75,7 @@ function model({ members, health, harm, suspicions, isLost, isIsolated, search }
     nodes: present.map(member => ({ id: member.name, group: zoneOf(member), status: classOf(member), note: noteOf(member),
       isNamed: named.has(member.name) || noteOf(member) === 'answers', description: LEGEND[classOf(member)][1] })).sort((x, y) => x.group.localeCompare(y.group)),
     arrows: isLost ? [] : [
-      ...suspects.flatMap(({ name, by }) => by.map(from => ({ from, to: name, status: harm.missed.has(name) ? 'stopped' : 'suspect' }))),
+      ...suspects.flatMap(({ name, by }) => by.filter(from => live.has(from)).map(from => ({ from, to: name, status: harm.missed.has(name) ? 'stopped' : 'suspect' }))),
       ...paths.flatMap(({ sources, targets }) => sources.flatMap(from => targets.map(to => ({ from, to, status: 'degraded', isDashed: true }))))],
   };
 }

@@ -6,7 +6,7 @@ const { b, li, ul } = elements;
 /** Each has a name, its meaning, and a pattern if the name alone does not find it. */
 const TERMS = [
   ['member', 'another word for a node.'],
-  ['ring', 'divides work among nodes by its name, called a key. Each group has a ring, which picks the node for each job and lock.'],
+  ['ring', 'gives each piece of work, named by a key, to one node, its owner. Each group has a ring, which picks the node for each job and lock.'],
   ['exclusive', 'no key ever has two owners. The ring stops instead.'],
   ['voter', 'a node that has a say in who owns which keys. More than half of the voters must reach each other.'],
   ['quorum', 'the number of nodes that must agree. It is more than half, so that only one side of a split network can go on.'],

@@ -37,7 +37,7 @@ final class MemberEvents {
         }
         for (MemberInfo gone : remaining.values()) {
             boolean wasLive = List.of("alive", "suspect").contains(gone.status());
-            String message = source + " does not list it, and its last known status was " + gone.status();
+            String message = source + " no longer lists it; before, it " + (wasLive ? "was " : "had ") + gone.status();
             events.add(event(wasLive ? "vanished" : "reaped", gone, message, ""));
             unlisted.put(gone.name(), gone.generation());
             if (unlisted.size() > MAX_UNLISTED) unlisted.pollFirstEntry();
