@@ -35,8 +35,9 @@ function faults(answers, stoppedRings) {
     && byKind.get(kind).every(other => !affected.length || other.affected.includes(affected[0]));
   const hasStopped = ({ kind, affected }) => kind === 'RING_UNAVAILABLE' ? stoppedRings.some(ring => affected.includes(ring.name))
     : STOPS_THE_CLUSTER.includes(kind) || STOPS_A_NODE.includes(kind) && isEverywhere(kind, affected);
-  // Messages that differ only in their figures have the same cause.
-  return [...Map.groupBy(reports, ({ kind, affected, message }) => JSON.stringify([kind, affected, message.replace(/\d+/g, '')]))]
+  // Messages that differ only in their figures have the same cause. So do those about a job's last run, of which some nodes hear later.
+  const cause = ({ kind, message }) => ['JOB_FAILING', 'JOB_OVERDUE'].includes(kind) ? '' : message.replace(/\d+/g, '');
+  return [...Map.groupBy(reports, report => JSON.stringify([report.kind, report.affected, cause(report)]))]
     .map(([key, group]) => ({ ...group[0], key, members: group.map(report => report.member), status: hasStopped(group[0]) ? 'stopped' : 'degraded' }))
     .sort((x, y) => depth(x) - depth(y));
 }
