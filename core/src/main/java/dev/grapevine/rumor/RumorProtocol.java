@@ -229,7 +229,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             case Input.Received(Address from, Payloads(List<Payload> batch)) -> {
                 for (Payload copy : batch) onPayload(copy, from);
             }
-            case Input.DigestMismatch(Address peer) -> compare(peer);
+            case Input.DigestMismatch(Address peer) when !isTextbook() -> compare(peer);
             case Input.MembershipChanged(MembershipEvent.SelfChanged changed) -> {
                 // A clone of this process could repeat sequence numbers and random values. The generation tells them
                 // apart.
@@ -244,7 +244,10 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
                 // List rumors for twice as long as they are hot: nodes stop at different times, and an unlisted rumor
                 // would be offered again.
                 if (nextRoundNanos != Long.MAX_VALUE)
-                    exchange(context.samplePeers(settings.fanout()), recentRanges(2 * hotNanos()), false);
+                    exchange(
+                            context.samplePeers(settings.fanout()),
+                            recentRanges(isTextbook() ? Long.MAX_VALUE : 2 * hotNanos()),
+                            false);
             }
             default -> {} // peers are sampled on demand
         }
@@ -277,6 +280,11 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private void onResume(long nanos) {
         pauseMillis = nanos / 1_000_000;
         resumeUntilNanos = nowNanos + 1_000_000_000L;
+    }
+
+    /** Returns whether every round carries all rumors. The rounds are then the anti-entropy, and probes need not help. */
+    private boolean isTextbook() {
+        return settings.continuous() && hotRounds == 0;
     }
 
     private boolean isContinuous() {
@@ -423,7 +431,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     private void exchange(List<Address> peers, List<SourceRanges> ranges, boolean complete) {
         boolean pull = complete || settings.mode() != GossipMode.PUSH;
-        boolean push = complete ? !settings.continuous() : settings.mode() != GossipMode.PULL;
+        boolean push = complete || settings.mode() != GossipMode.PULL;
         for (Digest digest : digests(pull, push, complete, ranges)) for (Address peer : peers) send(peer, digest);
     }
 
@@ -464,7 +472,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             for (Range range : entry.ranges()) remoteRanges.add(range);
         }
         Map<Long, SourceRanges> offered = new TreeMap<>();
-        List<SourceRanges> local = recentRanges(digest.complete() ? Long.MAX_VALUE : hotNanos());
+        List<SourceRanges> local = recentRanges(digest.complete() || isTextbook() ? Long.MAX_VALUE : hotNanos());
         for (SourceRanges entry : local) if (!remote.containsKey(entry.source())) offered.put(entry.source(), entry);
         remote.forEach((id, remoteRanges) -> {
             Source source = sources.get(id);
@@ -472,8 +480,6 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             if (!missing.isEmpty()) offered.put(id, new SourceRanges(id, missing));
         });
         offered.keySet().removeIf(source -> source < digest.low() || source > digest.high());
-        if (digest.complete() && settings.continuous())
-            for (SourceRanges hot : recentRanges(hotNanos())) offered.remove(hot.source());
         if (offered.isEmpty()) return;
         for (Digest offer : digests(false, true, false, List.copyOf(offered.values()))) send(to, offer);
     }

@@ -8,7 +8,7 @@ import dev.grapevine.core.GossipMode;
  * @param intervalNanos time between gossip rounds, {@code > 0}
  * @param fanout peers per round (K), {@code 1..32}
  * @param mode push, pull or push-pull
- * @param continuous true for the textbook algorithm, which gossips in every round and spreads a hot rumor in no other way; false to stop while no rumor is hot, and to let anti-entropy help
+ * @param continuous true for the textbook algorithm, which offers all rumors in every round and in no other way; false to stop while no rumor is hot, and to let probes trigger anti-entropy
  */
 public record RumorSettings(long intervalNanos, int fanout, GossipMode mode, boolean continuous) {
     public static final int MAX_FANOUT = 32;

@@ -77,7 +77,7 @@ class RumorProtocolTest {
 
     /** Otherwise every probe would be a pull, and push would seem as fast as push-pull. */
     @Test
-    void withContinuousGossipAntiEntropyCarriesOnlyRumorsThatHaveGoneCold() {
+    void withContinuousGossipOnlyTheRoundsCarryARumorAndItNeverGoesCold() {
         RumorNet pushing = new RumorNet(2, RumorNet.settings(GossipMode.PUSH, 1, true), 7);
         pushing.publish(0, 3);
         pushing.net.inject(1, new Input.DigestMismatch<>(pushing.net.address(0)));
@@ -88,8 +88,7 @@ class RumorProtocolTest {
         pushing.net.partition(0, 1);
         pushing.runRounds(100);
         pushing.net.heal();
-        pushing.net.inject(1, new Input.DigestMismatch<>(pushing.net.address(0)));
-        pushing.net.run(RumorNet.INTERVAL / 20);
+        pushing.runRounds(2);
         assertThat(pushing.deliveries).isOne();
     }
 
