@@ -15,8 +15,10 @@ import dev.grapevine.rpc.RpcMessage.Body;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +91,9 @@ final class RpcChannel {
 
     Session peerSession;
     Address address;
+
+    /** The deadlines of the peer's requests that have no response yet, by their IDs. */
+    final Map<Long, Long> unanswered = new LinkedHashMap<>();
 
     private final String self;
     private final int maxUnacked; // these stay, without their payloads, until they are acked
@@ -267,6 +272,18 @@ final class RpcChannel {
     void moveTo(Address next) {
         if (isReliable && !next.equals(address)) retransmitReliably();
         address = next;
+    }
+
+    /** Returns whether the peer waits for a handler, and forgets the requests that have timed out. */
+    boolean owesResponse(long nowNanos) {
+        unanswered.values().removeIf(deadlineNanos -> deadlineNanos <= nowNanos);
+        return !unanswered.isEmpty();
+    }
+
+    /** Returns whether the peer waits for a response that it has not acked. */
+    boolean hasQueuedResponse(long nowNanos) {
+        return Stream.concat(unacked.stream(), unsent.stream())
+                .anyMatch(frame -> frame.body instanceof Body.Response && frame.expiryNanos > nowNanos);
     }
 
     /** Stops sending. */

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Request-response RPC between members. Requests between two members are delivered at most once and in order, and each
  * ends with exactly one {@link RpcStatus}. A request is never delivered to a process that started after it was sent.
- * The receiver keeps no state for a request: whoever queues the {@link RequestReceived} events must bound them.
+ * Whoever queues the {@link RequestReceived} events must bound them, and respond to those that exceed the bound. A node that
+ * leaves still answers what is under way: see {@link Departures}.
  */
 public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /**
@@ -57,7 +58,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private static final byte[] NO_BYTES = new byte[0];
 
     private final DeadlineHeap<TimerTask> timers = new DeadlineHeap<>();
-    private final Alarm<TimerTask> sweep = new Alarm<>((context, effects) -> sweep(context.nowNanos()));
+    private final Alarm<TimerTask> sweep = new Alarm<>((context, effects) -> sweep(context, effects));
     private final Map<String, RpcChannel> channels = new LinkedHashMap<>();
     private final Map<Long, OutgoingRequest> outgoing = new LinkedHashMap<>();
 
@@ -65,6 +66,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private final FairShare<String> queuedBytes = new FairShare<>();
 
     private final long capacityBytes; // for queued requests
+    private final Departures departures;
     private long lastRequestId;
     private long sessions;
 
@@ -72,8 +74,10 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
      * Creates the protocol.
      *
      * @param bufferBytes the most that may be queued for one peer; twice that for all
+     * @param gossipIntervalNanos a node runs for at least three of these after it has announced its leave
      */
-    public RpcProtocol(long bufferBytes) {
+    public RpcProtocol(long bufferBytes, long gossipIntervalNanos) {
+        departures = new Departures(2 * gossipIntervalNanos);
         capacityBytes = 2 * bufferBytes;
     }
 
@@ -113,9 +117,44 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         for (TimerTask due; (due = timers.peekDue(context.nowNanos())) != null; ) due.run(context, effects);
     }
 
-    private void sweep(long nowNanos) {
-        for (RpcChannel channel : channels.values()) channel.dropExpired(false, nowNanos);
-        timers.set(sweep, queuedBytes.isEmpty() ? Long.MAX_VALUE : nowNanos + SWEEP_NANOS);
+    private void sweep(ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        long nowNanos = context.nowNanos();
+        boolean owesResponses = false;
+        for (RpcChannel channel : channels.values()) {
+            channel.dropExpired(false, nowNanos);
+            if (!channel.owesResponse(nowNanos)) continue;
+            owesResponses = true;
+            if (context.self().status() == Status.LEFT) channel.sendAck(effects);
+        }
+        for (String gone : departures.sweep())
+            if (channels.get(gone) instanceof RpcChannel channel)
+                failAll(channel, RpcStatus.MEMBER_GONE, context, effects);
+        boolean isIdle = queuedBytes.isEmpty() && !owesResponses && departures.isEmpty();
+        timers.set(sweep, isIdle ? Long.MAX_VALUE : nowNanos + SWEEP_NANOS);
+    }
+
+    private void sweepSoon(ProtocolContext context) {
+        if (sweep.atNanos() == Long.MAX_VALUE) timers.set(sweep, context.nowNanos() + SWEEP_NANOS);
+    }
+
+    /** Returns whether a caller that still runs waits for a response of this node. */
+    public boolean isServing(ProtocolContext context) {
+        for (RpcChannel channel : channels.values()) {
+            Member caller = context.member(channel.peer);
+            boolean isLive = caller != null && caller.isLive();
+            if ((isLive || departures.contains(channel.peer)) && channel.owesResponse(context.nowNanos())) return true;
+            // One that leaves too may have stopped without an ack.
+            if (isLive && channel.hasQueuedResponse(context.nowNanos())) return true;
+        }
+        return false;
+    }
+
+    /** Returns the addresses of the live members with which this node has exchanged requests. */
+    public List<Address> peers(ProtocolContext context) {
+        return channels.values().stream()
+                .filter(channel -> context.member(channel.peer) instanceof Member member && member.isLive())
+                .map(channel -> channel.address)
+                .toList();
     }
 
     // ---- outgoing requests
@@ -132,8 +171,11 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Member member = context.member(request.member());
         if (member == null)
             throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + request.member());
-        if (!member.isLive()
-                && (member.status() == Status.LEFT || !request.handler().startsWith(GROUP_HANDLER_PREFIX))) {
+        boolean mayRun = member.status() == Status.LEFT
+                ? departures.takesRequest(member.name(), request.depth() > 0, context.nowNanos())
+                        || request.depth() > 0 && member.name().equals(context.self().name())
+                : member.isLive() || request.handler().startsWith(GROUP_HANDLER_PREFIX);
+        if (!mayRun) {
             effects.add(new Effect.Complete<>(command, new Result(RpcStatus.MEMBER_GONE, NO_BYTES)));
             return;
         }
@@ -231,6 +273,10 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                         effects);
             return;
         }
+        if (channel != null) {
+            channel.unanswered.put(request.id(), deadlineNanos);
+            sweepSoon(context);
+        }
         Session session = channel == null ? new Session(context.self().generation(), 0) : channel.peerSession;
         effects.add(new Effect.Publish<>(new RequestReceived(
                 channel == null ? context.self().name() : channel.peer,
@@ -266,6 +312,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         }
         RpcChannel channel = channels.get(request.sender());
         if (channel == null || channel.peerSession.compareTo(session) != 0) return; // the caller is gone
+        channel.unanswered.remove(request.id());
         // Twice the limit, so that queued requests leave room for responses.
         Body.Response body = new Body.Response(request.id(), status, payload);
         if (payload.length > 0 && !hasRoom(channel, payload.length, 2 * capacityBytes)) {
@@ -286,7 +333,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
         channel.add(body, bytes, deadlineNanos);
-        if (sweep.atNanos() == Long.MAX_VALUE) timers.set(sweep, context.nowNanos() + SWEEP_NANOS);
+        sweepSoon(context);
         channel.flush(context, effects);
     }
 
@@ -338,7 +385,10 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         if (channel == null || !channel.peerSession.matches(remoteSession))
             channel = openChannel(peer, remoteSession, from, context, effects);
         channel.peerSession = remoteSession;
-        if (member != null && !member.isLive()) channel.resume(); // it runs, and may wait for a response
+        if (member != null && !member.isLive()) {
+            channel.resume(); // it runs, and may wait for a response
+            departures.onHeard(peer);
+        }
         // A connection that was opened before a dual-stack member swapped its addresses still names the other one.
         channel.moveTo(member != null && member.hasAddress(from) ? member.address() : from);
         if (!message.to().matches(channel.session)) { // tells the peer our new session
@@ -376,6 +426,17 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     private void onMemberChanged(MemberChanged change, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         Member member = change.member();
+        boolean isDeparting = change.kind() == Kind.LEFT
+                && change.before() instanceof Member before
+                && before.isLive()
+                && before.generation() == member.generation()
+                && change.evidence().source().equals(member.name());
+        if (isDeparting) {
+            departures.add(member.name(), context.nowNanos());
+            sweepSoon(context);
+            return;
+        }
+        departures.remove(member.name());
         RpcChannel channel = channels.get(member.name());
         if (channel == null) return;
         if (change.kind() == Kind.REAPED) {

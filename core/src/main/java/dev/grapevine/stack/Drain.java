@@ -85,6 +85,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
     private boolean hasStarted;
     private boolean holdsSyncedData; // at the start of the drain
     private boolean wasCutOff; // likewise
+    private long leaveDeadlineNanos = Long.MIN_VALUE;
     private long command;
     private long startNanos;
     private long deadlineNanos = NEVER;
@@ -99,6 +100,11 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
 
     boolean hasStarted() {
         return hasStarted;
+    }
+
+    /** Returns whether the node is leaving, and its drain timeout has not passed. */
+    boolean hasTimeLeft(long nowNanos) {
+        return nowNanos < leaveDeadlineNanos;
     }
 
     @Override
@@ -122,6 +128,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
                 startNanos = now;
                 nextPollNanos = now;
                 deadlineNanos = now + Math.clamp(request.timeoutNanos(), 0, Long.MAX_VALUE / 4);
+                if (request instanceof Start) leaveDeadlineNanos = deadlineNanos;
             }
             case Input.Received(Address from, DrainMessage message) -> {
                 if (message.kind() == Kind.REQUEST) send(from, respond(message, now), effects);

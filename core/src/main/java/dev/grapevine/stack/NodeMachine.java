@@ -28,6 +28,7 @@ import dev.grapevine.ring.RingCommand;
 import dev.grapevine.ring.RingProtocol;
 import dev.grapevine.ring.RingView;
 import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateReplica;
@@ -149,6 +150,8 @@ public final class NodeMachine implements Machine {
         management = new ManagementServer(settings, membership, transport);
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
         membership.preferRelays(coordinates::detourNanos);
+        membership.stayWhile(() -> protocols.get(Drain.class).hasTimeLeft(context.nowNanos)
+                && protocols.get(RpcProtocol.class).isServing(context));
     }
 
     @Override
@@ -314,9 +317,16 @@ public final class NodeMachine implements Machine {
                 pendingJoins.add(id);
                 joinDueNanos = context.nowNanos + settings.membership().seedRetryNanos();
             }
-            case MemberCommand.Leave leave -> {} // completes on LeaveDone
+            case MemberCommand.Leave leave -> tellCallersOfLeave(); // completes on LeaveDone
             default -> context.complete(id, NodeCommand.Done.DONE);
         }
+    }
+
+    /** In a large cluster, gossip would reach some of them only when this node has stopped. */
+    private void tellCallersOfLeave() {
+        Member self = membership.self();
+        Message.Update.Left left = new Message.Update.Left(self.name(), self.generation(), self.incarnation(), self.name(), 0);
+        for (Address peer : protocols.get(RpcProtocol.class).peers(context)) send(ReturnAddress.datagram(peer), left);
     }
 
     private void onCommand(NodeCommand command) {

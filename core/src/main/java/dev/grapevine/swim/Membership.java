@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
 import java.util.random.RandomGenerator;
@@ -112,6 +113,7 @@ public final class Membership {
     private final MemberAnnouncer announcer;
     private final JoinHandler joinHandler;
     private final ViewStrategy view;
+    private BooleanSupplier isNeeded = () -> false;
     private boolean started;
     private boolean leaving;
     private boolean left;
@@ -253,6 +255,8 @@ public final class Membership {
                 case Timer.OverlayDue() -> view.tick();
                 case Timer.LeaveEnd() -> {
                     long endNanos = context.handshakes.allSentNanos(leaveNanos) + leaveGossipNanos;
+                    if (endNanos <= context.nowNanos && isNeeded.getAsBoolean())
+                        endNanos = context.nowNanos + context.settings.gossipIntervalNanos();
                     if (endNanos > context.nowNanos) {
                         context.timers.set(due, endNanos);
                         continue;
@@ -420,6 +424,11 @@ public final class Membership {
     /** Shares records and evidence with the other nodes in this JVM. */
     public void setInterner(Interner interner) {
         context.interner = interner;
+    }
+
+    /** Delays the end of a leave that has been announced, for as long as the condition holds. */
+    public void stayWhile(BooleanSupplier isNeeded) {
+        this.isNeeded = isNeeded;
     }
 
     /** Makes probes and a leave wait for TLS handshakes. */

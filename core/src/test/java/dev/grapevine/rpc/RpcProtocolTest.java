@@ -22,7 +22,7 @@ class RpcProtocolTest {
     private final ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net = net(1);
 
     private static ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net(long seed) {
-        return new ProtocolNet<>(RpcMessage::decode, (self, random) -> new RpcProtocol(64 << 20), seed);
+        return new ProtocolNet<>(RpcMessage::decode, (self, random) -> new RpcProtocol(64 << 20, 200_000_000), seed);
     }
 
     /** Starts two nodes that echo each request's payload. */

@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
-/** The steps of a graceful leave: hand off ring keys, drain acknowledged writes, announce the leave. Thread-safe. */
+/** The steps of a graceful leave: hand off ring keys, drain acknowledged writes, announce the leave, and answer the last requests. Thread-safe. */
 public final class GracefulLeave {
-    private static final long ANNOUNCE_TIMEOUT_NANOS = 2_000_000_000L;
+    private static final long ANNOUNCE_TIMEOUT_NANOS = 4_000_000_000L;
     private static final int MAX_LOGGED_ITEMS = 10;
 
     private final String name;
@@ -75,10 +75,9 @@ public final class GracefulLeave {
     public void await() {
         try {
             handOff.get().get();
-            drain().get(
+            start().get(
                             drainTimeoutNanos + StoredMaps.STOP_TIMEOUT.toNanos() + ANNOUNCE_TIMEOUT_NANOS,
                             TimeUnit.NANOSECONDS);
-            start().get(ANNOUNCE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             LOG.warn("{} was interrupted while leaving; its latest writes may be lost", name);
