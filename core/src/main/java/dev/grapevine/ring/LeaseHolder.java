@@ -247,6 +247,19 @@ final class LeaseHolder {
         return !keepsEntry(report) || report.isReleased();
     }
 
+    /**
+     * Returns whether this is a voter, and half of the voters or more have no entry. A group decides nothing until those are
+     * replaced, and that waits for this node's first report in the epoch.
+     */
+    boolean isAwaitedVoter() {
+        return entry != null
+                && configuration.voterIndex(entry.id()) >= 0
+                && 2
+                                * voterNames(voter -> configuration.entry(voter.id()) == null)
+                                        .size()
+                        >= configuration.voters().size();
+    }
+
     boolean keepsEntry(Report report) {
         return entry != null
                 && !report.endsEpoch()

@@ -89,7 +89,7 @@ final class Renewals {
         // A new epoch has a new tree, so what was on its way through the old one is lost.
         boolean isNew = now >= renewNanos
                 || !report.equals(sentReport) && holder.asksForChange(report)
-                || sentReport == null && batcher != null;
+                || sentReport == null && (batcher != null || holder.isAwaitedVoter());
         if (!isNew && now < retryNanos) return;
         boolean reachesQuorum = lease.reachesQuorum(now);
         boolean isBatched = isNew && reachesQuorum && mayBatch(report, now);

@@ -173,7 +173,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + request.member());
         boolean mayRun = member.status() == Status.LEFT
                 ? departures.takesRequest(member.name(), request.depth() > 0, context.nowNanos())
-                        || request.depth() > 0 && member.name().equals(context.self().name())
+                        || request.depth() > 0
+                                && member.name().equals(context.self().name())
                 : member.isLive() || request.handler().startsWith(GROUP_HANDLER_PREFIX);
         if (!mayRun) {
             effects.add(new Effect.Complete<>(command, new Result(RpcStatus.MEMBER_GONE, NO_BYTES)));

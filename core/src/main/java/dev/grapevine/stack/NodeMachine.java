@@ -325,7 +325,8 @@ public final class NodeMachine implements Machine {
     /** In a large cluster, gossip would reach some of them only when this node has stopped. */
     private void tellCallersOfLeave() {
         Member self = membership.self();
-        Message.Update.Left left = new Message.Update.Left(self.name(), self.generation(), self.incarnation(), self.name(), 0);
+        Message.Update.Left left =
+                new Message.Update.Left(self.name(), self.generation(), self.incarnation(), self.name(), 0);
         for (Address peer : protocols.get(RpcProtocol.class).peers(context)) send(ReturnAddress.datagram(peer), left);
     }
 

@@ -270,7 +270,8 @@ final class ProtocolDispatcher {
                     RpcMessage.class,
                     RpcCommand.class,
                     RpcMessage::decode,
-                    new RpcProtocol(protocols.bufferBytes(), settings.membership().gossipIntervalNanos())),
+                    new RpcProtocol(
+                            protocols.bufferBytes(), settings.membership().gossipIntervalNanos())),
             new Runner<>("drain", 39, DrainMessage.class, Drain.Request.class, DrainMessage::decode, drain),
             this.state,
             broadcast,

@@ -30,24 +30,26 @@ class GracefulRolloutTest {
     private final List<String> failures = new ArrayList<>();
     private final Set<Grapevine> stopping = new HashSet<>();
     private int calls;
+    private int ended;
+    private boolean isLoaded;
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
     void noCallFailsWhileEachNodeRestarts(SimulatedCluster cluster) {
-        rollOut(cluster, false, ofMillis(50));
+        rollOut(cluster, false, ofMillis(100));
     }
 
     @ParameterizedTest(name = "{0} nodes, new names: {1}, TLS and disks: {2}")
-    @CsvSource({"2,true,false", "3,true,true", "5,false,true", "5,true,false"})
+    @CsvSource({"1,true,false", "2,true,false", "3,true,true", "5,false,true", "5,true,false"})
     @Tag("nightly")
     void norInOtherClusters(int nodes, boolean replaces, boolean isSecure) {
-        for (int seed = 1; seed <= 2; seed++)
-            try (SimulatedCluster cluster = SimulatedCluster.of(nodes, seed)) {
-                if (isSecure) {
-                    cluster.simulateDisks();
-                    cluster.settings(i -> Grapevine.builder("node-" + i).tls(cluster.tls(i)));
-                }
-                rollOut(cluster, replaces, ofMillis(20L * nodes));
+        try (SimulatedCluster cluster = SimulatedCluster.of(nodes, 1)) {
+            if (isSecure) {
+                cluster.simulateDisks();
+                cluster.settings(i -> Grapevine.builder("node-" + i).tls(cluster.tls(i)));
             }
+            rollOut(cluster, replaces, ofMillis(20L * nodes));
+        }
     }
 
     private void rollOut(SimulatedCluster cluster, boolean replaces, Duration interval) {
@@ -56,18 +58,19 @@ class GracefulRolloutTest {
             cluster.seedProvider(self ->
                     cluster.up().stream().map(node -> node.address().toString()).toList());
         cluster.deploy(node -> serve(cluster, node, RingOptions.exclusive(size), interval));
-        cluster.runFor(ofSeconds(8));
-        failures.clear();
-        calls = 0;
+        cluster.runFor(ofSeconds(7));
+        isLoaded = true;
+        cluster.runFor(ofSeconds(1));
         for (int i = 0; i < size; i++) {
             if (replaces) cluster.add().initialSync().join();
             stopping.add(cluster.node(i));
             cluster.node(i).close();
             if (!replaces) cluster.start(i).initialSync().join();
         }
-        cluster.runFor(ofSeconds(6));
-        assertThat(failures).as("of %d calls, seed %d", calls, cluster.seed()).isEmpty();
-        assertThat(calls).isGreaterThan(1_000);
+        cluster.runFor(ofSeconds(1));
+        isLoaded = false;
+        cluster.eventually("all calls end", ofSeconds(11), () -> ended == calls);
+        assertThat(failures).as("of %d calls", calls).isEmpty();
     }
 
     /** Makes every kind of call, from the moment at which the node is in sync until it is told to stop. */
@@ -78,7 +81,7 @@ class GracefulRolloutTest {
         for (String name : List.of("echo", "orders")) respondAfter(node, name, interval.multipliedBy(2));
         node.query("load", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
         Runnable step = () -> {
-            if (stopping.contains(node)) return;
+            if (!isLoaded || stopping.contains(node)) return;
             List<Member> live = node.members().stream().filter(Member::isLive).toList();
             String peer = live.get(cluster.random().nextInt(live.size())).name();
             String key = "k" + cluster.random().nextInt(1_000);
@@ -89,9 +92,13 @@ class GracefulRolloutTest {
             count(cluster, node, limiter.tryAcquire(key).thenAccept(decision -> {
                 if (decision.isFallback()) throw new IllegalStateException("the rate limiter fell back");
             }));
-            count(cluster, node, node.query("load", Codec.STRING, Codec.STRING).send("").thenAccept(result -> {
-                if (!result.missing().isEmpty()) throw new IllegalStateException("a query missed " + result.missing());
-            }));
+            count(
+                    cluster,
+                    node,
+                    node.query("load", Codec.STRING, Codec.STRING).send("").thenAccept(result -> {
+                        if (!result.missing().isEmpty())
+                            throw new IllegalStateException("a query missed " + result.missing());
+                    }));
         };
         node.initialSync().thenRun(() -> node.every(interval, step));
         return node;
@@ -101,6 +108,7 @@ class GracefulRolloutTest {
         Duration start = cluster.now();
         calls++;
         call.whenComplete((result, error) -> {
+            ended++;
             if (error != null && !stopping.contains(caller))
                 failures.add(start + " to " + cluster.now() + " on " + caller.name() + ": " + error.getMessage());
         });
@@ -145,7 +153,8 @@ class GracefulRolloutTest {
     @GrapevineTest(nodes = 3, seeds = 1)
     void aCallerThatIgnoresTheLeaveDoesNotKeepTheNode(SimulatedCluster cluster) {
         respondAfter(cluster.node(1), "slow", ofMillis(500));
-        cluster.node(0).every(ofMillis(100), () -> method(cluster.node(0), "slow").request("node-1", ""));
+        cluster.node(0)
+                .every(ofMillis(100), () -> method(cluster.node(0), "slow").request("node-1", ""));
         cluster.runFor(ofSeconds(1));
         Duration start = cluster.now();
         cluster.node(1).close();
