@@ -21,8 +21,8 @@ import java.util.Set;
 
 /**
  * Knows which members have a cache, from their node state, and what it means to lose one. The evictions that it had not
- * sent by then are covered by one clear. If it has {@linkplain Crashes crashed}, that is all. Otherwise it may run on
- * behind a partition, which is a {@link StalenessRisk} under which entries expire. Thread-safe.
+ * sent by then are covered by one clear. It may also run on behind a partition, which is a {@link StalenessRisk} under which
+ * entries expire. If it seems to have {@linkplain Crashes crashed}, they do so only slowly. Thread-safe.
  */
 final class CachePeers implements AutoCloseable {
     /** The key in node state of {@link ClusterCache#announceApplication}. */
@@ -212,8 +212,10 @@ final class CachePeers implements AutoCloseable {
         int silent = 0;
         for (String name : failed) {
             int weight = peers.contains(name) ? 1 : 0;
-            if (crashes.contains(name)) crashed += weight;
-            else {
+            if (crashes.contains(name)) {
+                crashed += weight;
+                current.add(new StalenessRisk(Cause.REFUSING, name));
+            } else {
                 silent += weight;
                 current.add(new StalenessRisk(Cause.SILENT, name));
             }
@@ -224,9 +226,10 @@ final class CachePeers implements AutoCloseable {
         if (isOutside || isIsolated) current.add(new StalenessRisk(Cause.CUT_OFF, node.name()));
         // A node that was cut off clears its cache when it is back, or gets the evictions from the topic.
         if (risks.stream()
-                .anyMatch(risk ->
-                        !current.contains(risk) && risk.cause() != Cause.CUT_OFF && !crashes.contains(risk.member())))
-            expiry.expireAll();
+                .anyMatch(risk -> !current.contains(risk)
+                        && risk.cause() != Cause.CUT_OFF
+                        && risk.cause() != Cause.REFUSING
+                        && !crashes.contains(risk.member()))) expiry.expireAll();
         risks = current;
         expiry.setRisks(current, lacksHalf || isOutside || isIsolated);
         if (isReporting == removed.isEmpty()) {

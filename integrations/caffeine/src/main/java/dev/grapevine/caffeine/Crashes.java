@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The failed members whose process is known to have ended, because their host refused a connection or another member has
+ * The failed members whose process has most likely ended, because their host refused a connection or another member has
  * their address. The member list does not carry that evidence, so each node repeats what it knows in its node state, for
  * those that join later or were away. Not thread-safe.
  */

@@ -2,6 +2,7 @@ package dev.grapevine.caffeine;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,11 +47,13 @@ final class GradualExpiry {
     /** @param isInMinority whether this node hears from at most half of the members that have the cache */
     synchronized void setRisks(Set<StalenessRisk> current, boolean isInMinority) {
         if (current.equals(risks) && isInMinority == this.isInMinority) return;
+        // Or a failure every hour would put the expiry off for ever.
+        boolean goesOn = !risks.isEmpty() && !isInMinority && !this.isInMinority;
         risks = Set.copyOf(current);
         this.isInMinority = isInMinority;
         partsSinceChange = 0;
         ticksPerPart = isInMinority ? 1 : TICKS_PER_HOUR / PARTS;
-        ticks = isInMinority ? 0 : -TICKS_PER_HOUR;
+        if (!goesOn) ticks = isInMinority ? 0 : -TICKS_PER_HOUR;
     }
 
     /** Drops each entry, and each load that is under way, once more within 30 s. Call it when the risks change. */
@@ -71,14 +74,18 @@ final class GradualExpiry {
 
     /** Returns -1 if none is due. */
     private synchronized int nextPart() {
-        if (isLogged == risks.isEmpty()) {
+        // A crash has had its line with the clear.
+        Optional<StalenessRisk> notable = risks.stream()
+                .filter(risk -> risk.cause() != StalenessRisk.Cause.REFUSING)
+                .findAny();
+        if (isLogged == notable.isEmpty()) {
             isLogged = !isLogged;
-            if (isLogged)
+            if (notable.isPresent())
                 LOG.warn(
                         "cache {}: entries expire {}, since evictions may be missed: {}",
                         name,
                         isInMinority ? "early" : "after one to two hours",
-                        risks.iterator().next());
+                        notable.get());
             else LOG.info("cache {}: entries no longer expire early", name);
         }
         if (partsOwed > 0) partsOwed--;

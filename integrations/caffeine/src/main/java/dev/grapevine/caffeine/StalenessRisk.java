@@ -9,6 +9,8 @@ record StalenessRisk(Cause cause, String member) {
     enum Cause {
         /** The member has failed, and nothing shows that its process has ended. */
         SILENT,
+        /** The member's host refuses connections. It has most likely crashed, but a firewall does the same. */
+        REFUSING,
         /** The member was silent, and is no longer in the member list. */
         REMOVED,
         /** Another member reports one that was removed, maybe before this node started. */
@@ -26,6 +28,7 @@ record StalenessRisk(Cause cause, String member) {
     public String toString() {
         return switch (cause) {
             case SILENT -> member + " does not answer, but may still run";
+            case REFUSING -> member + " has crashed, or is behind a firewall";
             case REMOVED -> member + " was removed, but may still run";
             case REPORTED -> "a member was removed, but may still run";
             case CUT_OFF -> "this node is cut off from the cluster";

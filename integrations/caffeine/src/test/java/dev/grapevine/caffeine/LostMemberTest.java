@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -260,6 +261,24 @@ class LostMemberTest {
         for (Grapevine node : cluster.up())
             assertThat(size(caches.on(node))).as(node.name()).isZero();
         assertThat(clearsOf(0)).hasSize(1);
+    }
+
+    @Test
+    @Tag("nightly")
+    void aFirewallThatMakesARunningMemberLookCrashedLeavesNothingStaleEither() {
+        cluster.dropUdp(2);
+        cluster.rejectTcp(2);
+        cluster.runFor(ofSeconds(60));
+        assertThat(cluster.node(0).why("node-2").getLast().toString()).containsIgnoringCase("refused");
+        for (Grapevine node : cluster.up()) fill(caches.on(node));
+        cluster.runFor(ofMinutes(50));
+        assertThat(size(cache(0))).isEqualTo(KEYS);
+        cluster.crash(1); // which must not start the hour anew
+        cluster.runFor(ofSeconds(30));
+        for (Grapevine node : cluster.up()) fill(caches.on(node));
+        cluster.runFor(ofMinutes(71));
+        for (Grapevine node : cluster.up())
+            assertThat(size(caches.on(node))).as(node.name()).isZero();
     }
 
     @Test
