@@ -47,7 +47,7 @@ final class SessionStore {
     private static final String FORMER_ID = "former/";
     private static final int MAX_ID_CHARS = 80; // so that any id fits the 255 bytes of a map's key
     /** How long the attributes of an ended session stay for the listeners of its event; as in Spring Session's Redis store. */
-    private static final Duration LINGER = Duration.ofMinutes(5);
+    static final Duration LINGER = Duration.ofMinutes(5);
 
     private static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(365_000);
 
@@ -142,6 +142,11 @@ final class SessionStore {
         return accessed.get(key).values().isEmpty();
     }
 
+    /** Returns whether there is a time of access without a session: one that is being created, or that ended during a request. */
+    boolean isOrphan(String key) {
+        return !hasRoot(key) && latest(accessed.get(key)) > 0;
+    }
+
     End endOf(String key) {
         List<Long> markers = accessed.get(key).values();
         return markers.isEmpty() || markers.contains(End.EXPIRED.marker()) ? End.EXPIRED : End.DELETED;
@@ -198,6 +203,11 @@ final class SessionStore {
         return roots.remove(KEY + key);
     }
 
+    /** Makes an {@linkplain #isOrphan orphan} idle. Its time of access never expires if its session had no timeout. */
+    CompletableFuture<WriteResult> removeAccess(String key) {
+        return accessed.remove(key);
+    }
+
     /** Removes the former id of a session. A logout that began before the change can still find the session by it. */
     @Nullable
     CompletableFuture<WriteResult> replaceId(String id, String key) {
@@ -225,14 +235,19 @@ final class SessionStore {
 
         /** May be called on another thread, and for a key that is not {@linkplain #isIdle idle} any more. */
         void onIdle(String key);
+
+        /** Likewise, for a key that was an {@linkplain #isOrphan orphan}. */
+        void onOrphan(String key);
     }
 
     List<Subscription> watch(Watcher watcher) {
         List<Subscription> subscriptions = List.of(
                 roots.onChange(change -> report(change.key(), change.value(), watcher)), accessed.onChange(change -> {
                     if (change.current().values().isEmpty()) watcher.onIdle(change.key());
+                    else if (isOrphan(change.key())) watcher.onOrphan(change.key());
                 }));
         roots.asMap().forEach((name, value) -> report(name, value, watcher));
+        for (String key : accessed.keys()) if (isOrphan(key)) watcher.onOrphan(key);
         return subscriptions;
     }
 
@@ -243,5 +258,6 @@ final class SessionStore {
         else if (value == null) watcher.onEnded(key);
         else watcher.onCreated(key);
         if (isIdle(key)) watcher.onIdle(key); // a value that arrives after its deadline is never shown
+        else if (isOrphan(key)) watcher.onOrphan(key);
     }
 }

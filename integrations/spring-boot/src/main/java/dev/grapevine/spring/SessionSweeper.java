@@ -7,9 +7,11 @@ import dev.grapevine.WriteResult;
 import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,6 +40,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final Map<String, List<String>> ids = new ConcurrentHashMap<>(); // by key, also former ones; never iterated
     private final NavigableSet<String> idle = new ConcurrentSkipListSet<>();
+    private final SequencedMap<String, Long> orphanedNanos = new LinkedHashMap<>(); // oldest first; guarded by itself
     private boolean hasSweptAll;
 
     /** {@code end} is null if the session was created. */
@@ -65,6 +68,9 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
 
     @Override
     public void onCreated(String key) {
+        synchronized (orphanedNanos) {
+            if (store.hasRoot(key)) orphanedNanos.remove(key);
+        }
         if (!host.hasSynced()) return;
         if (store.dataOf(key).createdMillis() == 0) staleness.catchUp(); // packets can overtake each other
         boolean isOfInitialSync = store.dataOf(key).createdMillis() < startMillis; // this listener may lag behind it
@@ -86,8 +92,37 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
         idle.add(key);
     }
 
+    @Override
+    public void onOrphan(String key) {
+        synchronized (orphanedNanos) {
+            orphanedNanos.putIfAbsent(key, host.driver().nowNanos());
+        }
+    }
+
+    /** Returns the keys that became orphans longer ago than a login takes, or than the listeners of an end may take. */
+    private List<String> oldOrphans() {
+        long limitNanos = host.driver().nowNanos() - SessionStore.LINGER.toNanos();
+        synchronized (orphanedNanos) {
+            return orphanedNanos.entrySet().stream()
+                    .takeWhile(orphan -> orphan.getValue() <= limitNanos)
+                    .map(Map.Entry::getKey)
+                    .toList();
+        }
+    }
+
+    private void sweepOrphan(String key) {
+        if (store.isOrphan(key)) {
+            await(store.removeAccess(key));
+            hasSweptAll &= ids.containsKey(key); // otherwise nothing leads to its attributes
+        }
+        synchronized (orphanedNanos) {
+            if (!store.isOrphan(key)) orphanedNanos.remove(key);
+        }
+    }
+
     private void sweep() {
-        if (idle.isEmpty() && hasSweptAll || !host.hasSynced()) return;
+        List<String> orphans = oldOrphans();
+        if (idle.isEmpty() && orphans.isEmpty() && hasSweptAll || !host.hasSynced()) return;
         // Only what was seen before catching up: all earlier writes of its writer are here afterwards.
         List<String> keys = List.copyOf(idle);
         Set<String> withData = hasSweptAll ? Set.of() : store.idsWithData();
@@ -96,6 +131,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
             keys.forEach(this::sweep);
             for (String id : withData) if (store.keyOf(id) == null) await(store.removeId(id)); // its instance crashed
             hasSweptAll = true;
+            orphans.forEach(this::sweepOrphan);
         } catch (GrapevineException e) {
             LOG.debug("expired sessions are removed later: {}", e.getMessage()); // health has the reason
         }

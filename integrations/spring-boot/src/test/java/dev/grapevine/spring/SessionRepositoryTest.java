@@ -214,6 +214,19 @@ class SessionRepositoryTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void aLogoutThatRacesWithARequestLeavesNothingOfASessionWithoutATimeout(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0)
+                .request(shop.apply(0).logIn("ann"), session -> session.setMaxInactiveInterval(ofSeconds(-1)));
+        cluster.runFor(ofSeconds(2));
+        cluster.after(0, ZERO, () -> shop.apply(0).sessions.deleteById(id));
+        cluster.after(1, ZERO, () -> shop.apply(1).request(id, session -> session.setAttribute("cart", "tea")));
+        cluster.runFor(ofSeconds(1));
+        assertThat(shop.apply(1).has(id)).isFalse();
+        assertNothingIsLeft(cluster);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     void whatTheOtherSideOfALongPartitionWritesBringsNoSessionBack(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
         String loggedOut = shop.apply(0).logIn("ann");
@@ -273,6 +286,7 @@ class SessionRepositoryTest {
         assertThat(cluster.node(0).health().has(NodeHealth.Kind.ISOLATED)).isTrue();
         cluster.add();
         assertNothingIsLeft(cluster);
+        assertThat(shop.apply(0).events).last().isEqualTo("SessionExpiredEvent " + id + " ann");
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
