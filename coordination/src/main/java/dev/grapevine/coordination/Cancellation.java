@@ -24,6 +24,12 @@ final class Cancellation {
         Thread.interrupted();
     }
 
+    /** Like {@link #exit}, for a thread of the application: an interrupt from elsewhere stays. */
+    synchronized void exitBorrowedThread() {
+        if (isCancelled && Thread.currentThread().equals(thread)) Thread.interrupted();
+        thread = null;
+    }
+
     synchronized void cancel() {
         if (!isCancelled && thread != null) driver.interrupt(thread);
         isCancelled = true;

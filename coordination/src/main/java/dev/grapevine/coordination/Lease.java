@@ -140,6 +140,21 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
+     * Interrupts this thread if the lease is {@linkplain #onLost lost}. {@link DistributedLock#withLock} does that by itself.
+     *
+     * @return close it on this thread when the work has ended, which also clears that interrupt
+     */
+    public Binding interruptCurrentThreadIfLost() {
+        Cancellation cancellation = new Cancellation(runner.driver);
+        cancellation.enter();
+        Subscription listener = onLost(cancellation::cancel);
+        return () -> {
+            listener.close();
+            cancellation.exitBorrowedThread();
+        };
+    }
+
+    /**
      * Checks the leases and the job run that this thread works under, if any. Call it before a commit, as the Spring starter does.
      * It narrows the gap that only a fencing token closes.
      *

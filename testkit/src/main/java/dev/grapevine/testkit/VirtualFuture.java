@@ -47,14 +47,14 @@ final class VirtualFuture<T> extends AbandonableFuture<T> {
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
-        if (!isDone()) await(() -> time.await(this));
+        if (!isDone()) awaitInterruptibly(() -> time.await(this));
         return super.get();
     }
 
     @Override
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
         Duration limit = Duration.of(timeout, unit.toChronoUnit());
-        if (!isDone() && !await(() -> time.await(this, limit)))
+        if (!isDone() && !awaitInterruptibly(() -> time.await(this, limit)))
             throw new TimeoutException("timed out after " + limit.toMillis() + " ms of virtual time");
         return super.get();
     }
@@ -72,6 +72,16 @@ final class VirtualFuture<T> extends AbandonableFuture<T> {
     private CompletableFuture<T> schedule(long timeout, TimeUnit unit, Runnable action) {
         if (!isDone()) time.completeAfter(Duration.of(timeout, unit.toChronoUnit()), process, action);
         return this;
+    }
+
+    private boolean awaitInterruptibly(Runnable wait) throws InterruptedException {
+        try {
+            return await(wait);
+        } catch (VirtualTime.Interrupted e) {
+            if (isDone() && !isCancelled()) return true; // a resource that has arrived must reach its caller
+            Thread.interrupted();
+            throw new InterruptedException(e.getMessage());
+        }
     }
 
     /** Returns whether this completed during the wait. */

@@ -82,6 +82,15 @@ final class VirtualTime {
         }
     }
 
+    /** Ends a wait whose method cannot throw {@link InterruptedException}. The thread stays interrupted. */
+    static final class Interrupted extends IllegalStateException {
+        private static final long serialVersionUID = 1;
+
+        Interrupted(String message) {
+            super(message);
+        }
+    }
+
     private static final class Wait {
         final long sequence;
         final BooleanSupplier condition;
@@ -228,8 +237,7 @@ final class VirtualTime {
         }
         if (wait.interrupted) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(
-                    "interrupted at " + Duration.ofNanos(simulation.nowNanos()) + " of virtual time");
+            throw new Interrupted("interrupted at " + Duration.ofNanos(simulation.nowNanos()) + " of virtual time");
         }
         return wait.holds;
     }

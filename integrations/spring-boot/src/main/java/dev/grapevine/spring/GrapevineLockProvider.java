@@ -27,7 +27,7 @@ import org.springframework.util.ClassUtils;
  * <ul>
  *   <li>{@code lockAtLeastFor} is a {@linkplain Lease#reserve reservation}, made before the task starts. Nothing shortens it.
  *   <li>{@code lockAtMostFor} {@linkplain Lease#expireAfter ends the hold} of a task that hangs. An instance that crashes, is cut
- *       off or pauses loses its locks sooner, with its lease. A loss is logged, and does not stop the task, but the
+ *       off or pauses loses its locks sooner, with its lease. A loss is logged and interrupts the task, and the
  *       starter rolls back its transaction.
  *   <li>An extension, by {@code LockExtender} or {@code KeepAliveLockProvider}, succeeds as long as the lock is held.
  * </ul>
@@ -68,16 +68,25 @@ public final class GrapevineLockProvider implements ExtensibleLockProvider {
     }
 
     /**
-     * Only ShedLock's executor is sure to unlock. Other callers may leave a lock to expire, which would fail every later transaction
-     * of their thread.
+     * Only ShedLock's executor is sure to unlock. Other callers may leave a lock to expire, which would interrupt their thread
+     * and fail its later transactions.
      */
     private static Lease.Binding bindIfScoped(Lease lease) {
         List<Class<?>> callers = STACK.walk(frames ->
                 frames.<Class<?>>map(StackWalker.StackFrame::getDeclaringClass).toList());
         for (int i = 1; i < callers.size(); i++)
             if (LockingTaskExecutor.class.isAssignableFrom(callers.get(i))
-                    && LockProvider.class.isAssignableFrom(callers.get(i - 1))) return lease.bindToCurrentThread();
+                    && LockProvider.class.isAssignableFrom(callers.get(i - 1))) return bind(lease);
         return () -> {};
+    }
+
+    private static Lease.Binding bind(Lease lease) {
+        Lease.Binding check = lease.bindToCurrentThread();
+        Lease.Binding interruption = lease.interruptCurrentThreadIfLost();
+        return () -> {
+            interruption.close();
+            check.close();
+        };
     }
 
     private static <T> T await(CompletableFuture<T> future) {

@@ -116,6 +116,24 @@ class GrapevineLockProviderTest {
                 .hasMessageContaining("quorum");
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aTaskThatLosesItsLockIsInterruptedAndTheNextTaskOfItsThreadIsNot(SimulatedCluster cluster) {
+        start(cluster);
+        DefaultLockingTaskExecutor executor = new DefaultLockingTaskExecutor(provider(cluster, 0));
+        for (boolean isCutOff : new boolean[] {false, true}) {
+            Duration begin = cluster.now();
+            Runnable task = () -> {
+                if (isCutOff) cluster.partition(0);
+                assertThatThrownBy(() -> cluster.node(0).newFuture().get(1, TimeUnit.MINUTES))
+                        .isInstanceOf(InterruptedException.class);
+                assertThat(cluster.now().minus(begin)).isLessThan(ofSeconds(6));
+                Thread.currentThread().interrupt(); // as well-behaved code does
+            };
+            executor.executeWithLock(task, seconds(isCutOff ? 600 : 5, 0));
+            assertThat(Thread.interrupted()).isFalse();
+        }
+    }
+
     /** Returns a lock that ShedLock renews every 15 s of virtual time. */
     private static SimpleLock keepAlive(SimulatedCluster cluster) {
         try (var virtualTime = new ScheduledThreadPoolExecutor(0) {
