@@ -61,6 +61,11 @@ class GrapevineAutoConfiguration {
     }
 
     @Bean
+    static AsyncTasks grapevineAsyncTasks() {
+        return new AsyncTasks();
+    }
+
+    @Bean
     AvailabilityReporter grapevineAvailability(Grapevine node, ApplicationContext context) {
         return new AvailabilityReporter(node, context);
     }

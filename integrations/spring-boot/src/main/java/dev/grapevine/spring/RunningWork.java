@@ -98,6 +98,7 @@ final class RunningWork implements SmartLifecycle, DisposableBean {
                         .anyMatch(
                                 task -> task.getTask().getLastExecutionOutcome().status()
                                         == TaskExecutionOutcome.Status.STARTED);
+            case AsyncTasks tasks -> tasks.isBusy();
             case ThreadPoolTaskExecutor pool when context.isClosed() -> pool.getQueueSize() + pool.getActiveCount() > 0;
             case ThreadPoolTaskScheduler pool when context.isClosed() -> pool.getActiveCount() > 0;
             default -> false;

@@ -5,6 +5,7 @@ import dev.grapevine.settings.Setting;
 import dev.grapevine.settings.SettingTable;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
@@ -15,7 +16,9 @@ import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.boot.context.properties.bind.BindableRuntimeHintsRegistrar;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Tells Spring's ahead-of-time (AOT) processing what the starter and the node reach by reflection, whatever the application's beans are. */
 final class StarterHints implements RuntimeHintsRegistrar {
@@ -25,6 +28,7 @@ final class StarterHints implements RuntimeHintsRegistrar {
             "tools.jackson.databind.ObjectMapper",
             "dev.grapevine.seeds.JdbcSeeds",
             "io.micrometer.tracing.Tracer",
+            "reactor.core.publisher.Mono",
             "org.springframework.transaction.support.TransactionSynchronization");
 
     private static final List<String> JACKSON_MODULES = List.of(
@@ -49,6 +53,8 @@ final class StarterHints implements RuntimeHintsRegistrar {
         ReflectionHints reflection = hints.reflection();
         registerProperties(hints);
         reflection.registerType(KeyExpression.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+        reflection.registerField(Objects.requireNonNull(
+                ReflectionUtils.findField(SimpleAsyncTaskExecutor.class, AsyncTasks.DECORATOR_FIELD)));
         hints.resources().registerPattern("dev/grapevine/internal/version.properties");
         for (String name : OPTIONAL) reflection.registerTypeIfPresent(loader, name);
         for (String name : JACKSON_MODULES)

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,9 @@ import org.springframework.boot.autoconfigure.task.TaskExecutionAutoConfiguratio
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -94,6 +98,29 @@ class ShutdownIT {
             })
     void theNodeOutlivesAScheduledMethod(String property) {
         assertOutlived(application.withUserConfiguration(Timer.class).withPropertyValues(property), context -> {});
+    }
+
+    @EnableAsync
+    static class Mailer {
+        @Async
+        public void send(Runnable work) {
+            work.run();
+        }
+    }
+
+    @Test
+    void theNodeOutlivesAnAsyncMethodOnAVirtualThreadWhichKeepsItsDecorator() {
+        AtomicInteger decorated = new AtomicInteger();
+        assertOutlived(
+                application
+                        .withUserConfiguration(Mailer.class)
+                        .withBean(TaskDecorator.class, () -> task -> {
+                            decorated.incrementAndGet();
+                            return task;
+                        })
+                        .withPropertyValues("spring.threads.virtual.enabled=true"),
+                context -> context.getBean(Mailer.class).send(context.getBean(Work.class)));
+        assertThat(decorated).hasValue(1);
     }
 
     @Test
