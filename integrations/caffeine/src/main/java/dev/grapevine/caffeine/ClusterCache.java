@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A load that races with an eviction leaves no stale entry. The cache is cleared whenever evictions may have been
  * missed: after a {@linkplain Topic#onLost loss}, once when a member that has this cache fails, and when a partition heals.
- * While this node is cut off, or half of those members are silent, entries expire within 8 minutes. While fewer are silent, entries
+ * While this node is cut off, or half of those members are silent, entries expire within 8 minutes. While any has failed, entries
  * expire within two hours. Give the cache an expiry of its own for a tighter bound.
  *
  * <p>Keys of the types {@code String}, {@code Long}, {@code Integer} and {@code UUID} are evicted in constant time. Other
@@ -114,10 +114,20 @@ public final class ClusterCache<K, V> implements AutoCloseable {
      * @return null if the loader does, which is not cached
      */
     public @Nullable V get(K key, Function<? super K, ? extends @Nullable V> loader) {
+        return get(key, stamp(), loader);
+    }
+
+    /**
+     * Like {@link #get(Object, Function)}, for a loader that reads a snapshot, as in a {@code REPEATABLE READ} transaction. If the
+     * key has been evicted since, its value is neither cached nor shared.
+     *
+     * @param stamp {@linkplain #stamp taken} before the snapshot
+     */
+    public @Nullable V get(K key, long stamp, Function<? super K, ? extends @Nullable V> loader) {
         V cached = cache.getIfPresent(key);
         if (cached != null) return cached;
-        long stamp = stamp();
         Load load = new Load(key, clock.lastEviction(idOf(key)));
+        if (load.lastEviction() > stamp) return loader.apply(key);
         Loading<V> own = new Loading<>(Thread.currentThread(), node.<@Nullable V>newFuture());
         Loading<V> running = loads.putIfAbsent(load, own);
         if (running != null) return await(running);

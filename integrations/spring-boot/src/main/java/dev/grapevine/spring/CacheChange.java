@@ -13,7 +13,7 @@ import org.springframework.util.ClassUtils;
  * @param evict removes the affected entries on all members, which is right whatever the database holds
  */
 record CacheChange(Runnable locally, Runnable everywhere, Runnable evict) {
-    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
+    static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
             "org.springframework.transaction.support.TransactionSynchronization", CacheChange.class.getClassLoader());
 
     static CacheChange eviction(Runnable locally, Runnable everywhere) {

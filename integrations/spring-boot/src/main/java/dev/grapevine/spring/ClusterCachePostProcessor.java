@@ -5,6 +5,9 @@ import java.lang.reflect.Modifier;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
@@ -26,8 +29,19 @@ import org.springframework.util.ClassUtils;
 
 /** Connects the application's Caffeine caches to the cluster, whoever has configured their {@link CacheManager}. */
 final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPostProcessor, PriorityOrdered {
+    private static final boolean HAS_REACTIVE_TRANSACTIONS = CacheChange.HAS_TRANSACTIONS
+            && ClassUtils.isPresent("reactor.core.publisher.Mono", ClusterCachePostProcessor.class.getClassLoader());
+
+    /** The annotated call that this thread is in. Spring asks for its caches before it calls the method. */
+    private static final ThreadLocal<CachingCall> CALL = new ThreadLocal<>();
+
+    private static final class CachingCall {
+        final Collection<Runnable> evictions = new ConcurrentLinkedQueue<>();
+        boolean changesCache;
+    }
+
     private final BeanFactory beans;
-    private final Map<CaffeineCache, Cache> connected = new ConcurrentHashMap<>();
+    private final Map<CaffeineCache, ClusterCaffeineCache> connected = new ConcurrentHashMap<>();
 
     ClusterCachePostProcessor(BeanFactory beans) {
         this.beans = beans;
@@ -46,6 +60,7 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
+        if (CacheChange.HAS_TRANSACTIONS) TransactionSnapshot.takeAtEachBegin(bean, connected.values());
         if (!getsProxy(bean.getClass())) return bean;
         ProxyFactory proxy = new ProxyFactory(bean);
         proxy.setProxyTargetClass(true); // it may be injected by its class
@@ -104,6 +119,21 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
         }
 
         @Override
+        public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+            if (!HAS_REACTIVE_TRANSACTIONS) return super.invoke(invocation);
+            CachingCall outer = CALL.get();
+            CachingCall call = new CachingCall();
+            CALL.set(call);
+            try {
+                Object result = super.invoke(invocation);
+                return call.changesCache ? ReactiveEvictions.repeatAfterTransaction(result, call.evictions) : result;
+            } finally {
+                if (outer == null) CALL.remove();
+                else CALL.set(outer);
+            }
+        }
+
+        @Override
         protected Collection<? extends Cache> getCaches(
                 CacheOperationInvocationContext<CacheOperation> context, CacheResolver resolver) {
             boolean isLoad = context.getOperation() instanceof CacheableOperation;
@@ -115,7 +145,11 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
         private Cache forInvocation(Cache cache, boolean isLoad) {
             if (cache instanceof TransactionAwareCacheDecorator deferred)
                 return new TransactionAwareCacheDecorator(forInvocation(deferred.getTargetCache(), isLoad));
-            return connect(cache) instanceof ClusterCaffeineCache shared ? shared.forInvocation(isLoad) : cache;
+            if (!(connect(cache) instanceof ClusterCaffeineCache shared)) return cache;
+            CachingCall call = CALL.get();
+            if (call == null) return shared.forInvocation(isLoad, eviction -> {});
+            call.changesCache |= !isLoad;
+            return shared.forInvocation(isLoad, call.evictions::add);
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.grapevine.caffeine.ClusterCache;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,8 +31,9 @@ final class ClusterCaffeineCache extends CaffeineCache {
      *
      * @param stamp taken before the method reads or writes the source of the data
      * @param isLoad true for {@code @Cacheable}, whose put changes nothing that other members have
+     * @param evictions gets, for each change, what evicts its keys on all members
      */
-    private record Invocation(long stamp, boolean isLoad) {}
+    private record Invocation(long stamp, boolean isLoad, Consumer<Runnable> evictions) {}
 
     ClusterCaffeineCache(Grapevine node, CaffeineCache local) {
         this(
@@ -49,8 +51,22 @@ final class ClusterCaffeineCache extends CaffeineCache {
     }
 
     /** Returns this cache for one call of an annotated method, which may complete on another thread. */
-    ClusterCaffeineCache forInvocation(boolean isLoad) {
-        return new ClusterCaffeineCache(local, cluster, new Invocation(cluster.stamp(), isLoad));
+    ClusterCaffeineCache forInvocation(boolean isLoad, Consumer<Runnable> evictions) {
+        long stamp = isLoad ? loadStamp() : cluster.stamp();
+        return new ClusterCaffeineCache(local, cluster, new Invocation(stamp, isLoad, evictions));
+    }
+
+    ClusterCache<Object, Object> cluster() {
+        return cluster;
+    }
+
+    private long loadStamp() {
+        return CacheChange.HAS_TRANSACTIONS ? TransactionSnapshot.stamp(cluster) : cluster.stamp();
+    }
+
+    private void apply(CacheChange change) {
+        if (invocation != null) invocation.evictions().accept(change.evict());
+        change.apply();
     }
 
     /** The key of a method with several parameters has no accessor for them. */
@@ -62,7 +78,7 @@ final class ClusterCaffeineCache extends CaffeineCache {
     @Override
     protected @Nullable Object lookup(Object key) {
         if (!(getNativeCache() instanceof LoadingCache<Object, Object> loading)) return super.lookup(key);
-        long stamp = cluster.stamp();
+        long stamp = getNativeCache().asMap().containsKey(key) ? cluster.stamp() : loadStamp();
         Object value = loading.get(key);
         cluster.discardIfEvicted(key, stamp);
         return value;
@@ -71,7 +87,7 @@ final class ClusterCaffeineCache extends CaffeineCache {
     @Override
     @SuppressWarnings("unchecked") // as in the interface
     public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
-        return (T) fromStoreValue(cluster.get(key, missing -> {
+        return (T) fromStoreValue(cluster.get(key, loadStamp(), missing -> {
             try {
                 return toStoreValue(valueLoader.call());
             } catch (Exception e) {
@@ -98,17 +114,15 @@ final class ClusterCaffeineCache extends CaffeineCache {
 
         if (invocation != null && invocation.isLoad()) cluster.putLoaded(key, stored, stamp);
         else
-            new CacheChange(
-                            () -> local.put(key, value),
-                            () -> report(cluster.update(key, stored, stamp)),
-                            () -> report(cluster.invalidate(key)))
-                    .apply();
+            apply(new CacheChange(
+                    () -> local.put(key, value),
+                    () -> report(cluster.update(key, stored, stamp)),
+                    () -> report(cluster.invalidate(key))));
     }
 
     @Override
     public void evict(Object key) {
-        CacheChange.eviction(() -> local.evict(key), () -> report(cluster.invalidate(key)))
-                .apply();
+        apply(CacheChange.eviction(() -> local.evict(key), () -> report(cluster.invalidate(key))));
     }
 
     @Override
@@ -120,8 +134,7 @@ final class ClusterCaffeineCache extends CaffeineCache {
 
     @Override
     public void clear() {
-        CacheChange.eviction(local::clear, () -> report(cluster.invalidateAll()))
-                .apply();
+        apply(CacheChange.eviction(local::clear, () -> report(cluster.invalidateAll())));
     }
 
     @Override

@@ -21,6 +21,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.reactivestreams.Publisher;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
@@ -41,7 +42,15 @@ import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
+import org.springframework.transaction.reactive.GenericReactiveTransaction;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** Two applications with Spring Boot's own Caffeine configuration. */
 class ClusterCacheIT {
@@ -84,6 +93,21 @@ class ClusterCacheIT {
         public String put(String product, String price) {
             DATABASE.put(product, price);
             return price;
+        }
+
+        @CacheEvict(cacheNames = "prices", key = "#p0")
+        public Mono<Void> deleteLater(String product) {
+            return Mono.empty();
+        }
+
+        @CacheEvict(cacheNames = "prices", allEntries = true)
+        public Flux<String> deleteAllLater() {
+            return Flux.just("apple");
+        }
+
+        @CachePut(cacheNames = "prices", key = "#p0")
+        public Mono<String> putLater(String product, String price) {
+            return Mono.just(price);
         }
 
         @Cacheable("regional")
@@ -197,6 +221,77 @@ class ClusterCacheIT {
                 assertThat(cache(first, "prices").get("apple", String.class)).isNotEqualTo("old");
                 await().until(() -> cache(second, "prices").get("apple") == null);
             }
+        });
+    }
+
+    /** Transactions of no database: only their order of events matters here. */
+    private static final class ReactiveTransactions extends AbstractReactiveTransactionManager {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        protected Object doGetTransaction(TransactionSynchronizationManager manager) {
+            return new Object();
+        }
+
+        @Override
+        protected Mono<Void> doBegin(
+                TransactionSynchronizationManager manager, Object transaction, TransactionDefinition definition) {
+            return Mono.empty();
+        }
+
+        @Override
+        protected Mono<Void> doCommit(TransactionSynchronizationManager manager, GenericReactiveTransaction status) {
+            return Mono.empty();
+        }
+
+        @Override
+        protected Mono<Void> doRollback(TransactionSynchronizationManager manager, GenericReactiveTransaction status) {
+            return Mono.empty();
+        }
+    }
+
+    @Test
+    void whatOthersLoadBeforeAReactiveTransactionCommitsIsEvictedAfterIt() {
+        List<Function<Prices, Publisher<?>>> changes = List.of(
+                prices -> prices.deleteLater("apple"),
+                Prices::deleteAllLater,
+                prices -> prices.putLater("apple", "new"));
+        withTwoInstances(application, (first, second) -> {
+            for (Function<Prices, Publisher<?>> change : changes) {
+                Flux.from(change.apply(first.getBean(Prices.class))).blockLast(); // also works without one
+                Flux.from(change.apply(first.getBean(Prices.class)))
+                        .then(Mono.fromRunnable(() -> {
+                            flush(first, second);
+                            cache(second, "prices").get("apple", () -> "old");
+                        }))
+                        .as(TransactionalOperator.create(new ReactiveTransactions())::transactional)
+                        .block();
+                flush(first, second);
+                assertThat(cache(second, "prices").get("apple")).isNull();
+            }
+        });
+    }
+
+    @Test
+    void aTransactionDoesNotCacheAKeyThatWasEvictedSinceItBegan() {
+        ApplicationContextRunner withDatabase = application.withBean(
+                PlatformTransactionManager.class,
+                () -> new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        withDatabase.run(context -> {
+            Prices prices = context.getBean(Prices.class);
+            Cache cache = cache(context, "prices");
+            PlatformTransactionManager manager = context.getBean(PlatformTransactionManager.class);
+            TransactionTemplate inner = new TransactionTemplate(manager);
+            inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+            new TransactionTemplate(manager).executeWithoutResult(status -> {
+                inner.executeWithoutResult(writer -> List.of("apple", "pear").forEach(cache::evict));
+                prices.get("apple", () -> {});
+                prices.getOnce("pear", () -> {});
+                prices.get("plum", () -> {});
+            });
+            assertThat(((CaffeineCache) cache).getNativeCache().asMap()).containsOnlyKeys("plum");
+            prices.get("apple", () -> {});
+            assertThat(cache.get("apple")).as("after the transaction").isNotNull();
         });
     }
 
