@@ -88,7 +88,8 @@ public interface ReplicatedState {
     /**
      * Sets the quota of each collection with this name. A write that would exceed it fails as {@code LIMIT_EXCEEDED}, with the
      * {@linkplain RejectedException#collection collection}; a delete never does. Each member checks its own writes against the
-     * whole collection as it knows it, so set the quota on every writer, after each start.
+     * whole collection as it knows it, so set the quota on every writer, after each start. A quota that an operator has set
+     * with {@code grapevine state quota} holds instead, until it is reset.
      *
      * <p>Without a quota, a collection may take four times the space that is still free: at most 80 % of the {@linkplain
      * ReplicationStatus#limitBytes limit}, so that a full one leaves room for the others.

@@ -115,6 +115,7 @@ public sealed interface ManagementRequest<R extends Record> {
 
     record Delete(Selection selection, Mode mode) implements Write {}
 
+    /** @param bytes 0 to go back to the application's quota */
     record SetQuota(String collection, long bytes, Mode mode) implements Write {}
 
     record Import(long upload, boolean overwrites, Mode mode) implements Write {}

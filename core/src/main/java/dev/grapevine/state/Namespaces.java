@@ -146,6 +146,11 @@ public final class Namespaces {
         return entries;
     }
 
+    /** Returns whether a collection can have this name, which came from a key. */
+    static boolean isName(String name) {
+        return !name.isEmpty() && Wire.isValidUnicode(name) && Wire.utf8Size(name) < StateKey.MAX_NAMESPACE_BYTES;
+    }
+
     private static String check(String name) {
         if (name.isEmpty()) throw new IllegalArgumentException("collection name must not be empty");
         if (!Wire.isValidUnicode(name)) throw new IllegalArgumentException("collection name has an unpaired surrogate");

@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import java.util.ArrayList;
@@ -9,12 +11,16 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
  * Decides whether a collection may grow. Unless it was given a quota, it may take four times the space that is still free: a
  * dynamic threshold (Choudhury and Hahne, 1998). So a single collection can use 80 % of the {@link SizeLimit}, and a full one
  * always leaves room for the others. The number of collections of each type is bounded in the same way.
+ *
+ * <p>The application sets quotas for its own node. An operator's {@linkplain #override override} is replicated state, so it
+ * holds on every node, also on those that start later, until it is deleted.
  *
  * <p>The public methods are thread-safe.
  */
@@ -26,12 +32,17 @@ public final class Quotas {
     private static final long REJECTION_NANOS = 60_000_000_000L;
     private static final int FULL_SHARE = 100; // a collection that cannot grow by a hundredth is full
 
+    private static final String OVERRIDES = Namespaces.lwwMap("grapevine/quotas"); // by collection, in decimal
+    private static final long MAX_OVERRIDE_BYTES = 999_999_999_999_999_999L; // 18 digits always fit a long
+
     private record Rejection(StateKey collection, long usedBytes, long growth, long atNanos) {}
 
     private final ReplicaContext context;
     private final StateUsage usage;
     private final SizeLimit limit;
-    private volatile Map<String, Long> configured = Collections.emptyMap(); // by namespace
+    private final Map<String, Long> own = new TreeMap<>(); // by collection
+    private volatile Map<String, Long> overrides = Collections.emptyMap(); // by collection
+    private volatile Map<String, Long> configured = Collections.emptyMap(); // those that hold, by namespace
     private volatile List<Rejection> rejections = List.of(); // the latest, one for each collection
 
     Quotas(ReplicaContext context, SizeLimit limit) {
@@ -40,9 +51,41 @@ public final class Quotas {
         this.limit = limit;
     }
 
+    /** Returns the write that overrides a collection's quota on all nodes; {@code bytes} is 0 to end that. */
+    public static StateCommand.Write override(String collection, long bytes) {
+        Namespaces.ofAllTypes(collection); // checks the name
+        byte[] value = bytes == 0
+                ? null
+                : Long.toString(Math.min(bytes, MAX_OVERRIDE_BYTES)).getBytes(US_ASCII);
+        return new StateCommand.Write(StateKey.shared(OVERRIDES, collection), value, null, true);
+    }
+
+    /** Returns whether an operator has set the quota of the collections with this name. */
+    public boolean isOverridden(String collection) {
+        return overrides.containsKey(collection);
+    }
+
     void set(String collection, long bytes) {
+        Namespaces.ofAllTypes(collection); // checks the name
+        own.put(collection, bytes);
+        configure(collection);
+    }
+
+    void onReplaced(StateKey key, Entry after) {
+        if (!key.namespace().equals(OVERRIDES) || !Namespaces.isName(key.name())) return;
+        byte[] value = after.latestValue();
+        String text = value == null ? "" : new String(value, US_ASCII);
+        Map<String, Long> next = new LinkedHashMap<>(overrides);
+        if (text.matches("[1-9][0-9]{0,17}")) next.put(key.name(), Long.parseLong(text));
+        else next.remove(key.name());
+        overrides = next;
+        configure(key.name());
+    }
+
+    private void configure(String collection) {
+        Long bytes = overrides.getOrDefault(collection, own.get(collection));
         Map<String, Long> next = new LinkedHashMap<>(configured);
-        for (String namespace : Namespaces.ofAllTypes(collection)) next.put(namespace, bytes);
+        for (String namespace : Namespaces.ofAllTypes(collection)) next.compute(namespace, (name, old) -> bytes);
         configured = next;
     }
 
@@ -144,7 +187,8 @@ public final class Quotas {
         long used = usage.collectionBytes(key);
         Long quota = configured.get(key.namespace());
         if (quota != null && quota - used <= limit.freeBytes(isControl))
-            return "it takes " + used + " bytes, its quota is " + quota;
+            return "it takes " + used + " bytes, its quota is " + quota
+                    + (isOverridden(Namespaces.collectionOf(key)) ? ", as set by 'grapevine state quota'" : "");
         String share = used == 0 && usage.collectionsLike(key) > 0
                 ? "there are " + usage.collectionsLike(key) + " other " + Namespaces.typeOf(key) + "s"
                 : "it takes " + used + " bytes";

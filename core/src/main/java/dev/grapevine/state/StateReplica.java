@@ -168,6 +168,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         lwwDeletes.onReplaced(key, before, after);
         purges.onReplaced(key, after);
         limit.onReplaced(key, after);
+        quotas.onReplaced(key, after);
         laggards.onReplaced(key, after);
         sets.onReplaced(key, after);
         if (CounterDeletes.counterOf(key) instanceof String namespace) counters.onDeleted(namespace);
@@ -334,6 +335,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.listener = (key, before, after) -> {
             lwwDeletes.onReplaced(key, before, after);
             purges.onReplaced(key, after);
+            quotas.onReplaced(key, after);
         };
         activeLoader.fill(store, context.nodeStateOrigin);
         store.listener = this::onReplaced;

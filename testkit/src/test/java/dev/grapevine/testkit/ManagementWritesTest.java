@@ -170,26 +170,63 @@ class ManagementWritesTest {
                 .isNotEmpty();
     }
 
+    private static long quotaOfMap(Grapevine node) {
+        return ask(node, new State("map", Paging.FIRST))
+                .collections()
+                .getFirst()
+                .quotaBytes();
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void anOperatorsQuotaOutlastsARolloutAndTheApplicationsOwnUntilItIsReset(SimulatedCluster cluster) {
+        grow(cluster, 2, ManagementWritesTest::writable);
+        cluster.node(0).state().lwwMap("map", Codec.STRING).put("k", "v");
+        cluster.runFor(ofSeconds(5));
+        Grapevine asked = cluster.node(1);
+        assertRefused(ask(asked, new SetQuota("map", 5, Mode.IF_SAFE)), "bytes already");
+        assertRefused(ask(asked, new SetQuota("mop", 5_000, Mode.IF_SAFE)), "check the name");
+        assertRefused(ask(asked, new SetQuota("map", Long.MAX_VALUE, Mode.IF_SAFE)), "no room for the others");
+        assertThatThrownBy(() -> ask(asked, new SetQuota("map", 0, Mode.IF_SAFE)))
+                .hasMessageContaining("no operator");
+        assertDone(ask(asked, new SetQuota("map", 5_000, Mode.IF_SAFE)));
+
+        for (int i = 0; i < 2; i++) {
+            cluster.restart(i);
+            cluster.node(i).state().setQuota("map", 1_000);
+            cluster.runFor(ofSeconds(10));
+        }
+
+        assertThat(cluster.nodes()).extracting(ManagementWritesTest::quotaOfMap).containsOnly(5_000L);
+        var map = cluster.node(0).state().lwwMap("map", Codec.STRING);
+        cluster.await(map.put("large", "x".repeat(2_000)));
+        assertThatThrownBy(() -> cluster.await(map.put("larger", "x".repeat(4_000))))
+                .hasMessageContaining("as set by 'grapevine state quota'");
+        assertDone(ask(cluster.node(0), new SetQuota("map", 0, Mode.IF_SAFE)));
+        assertThat(cluster.nodes()).extracting(ManagementWritesTest::quotaOfMap).containsOnly(1_000L);
+    }
+
+    @Test
+    void anOperatorsQuotaIsLoadedFromTheDataDirectory(@TempDir Path directory) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            grow(cluster, 1, i -> writable(i).dataDirectory(directory));
+            cluster.await(cluster.node(0).state().lwwMap("map", Codec.STRING).put("k", "v"));
+            assertDone(ask(cluster.node(0), new SetQuota("map", 5_000, Mode.IF_SAFE)));
+            cluster.await(cluster.node(0).state().flush());
+
+            cluster.restart(0);
+            cluster.runFor(ofSeconds(1));
+
+            assertThat(quotaOfMap(cluster.node(0))).isEqualTo(5_000);
+        }
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     void aWriteChangesOnlyTheMembersThatAllowIt(SimulatedCluster cluster) {
         grow(cluster, 3, i -> i == 2 ? Grapevine.builder("closed") : writable(i));
-        cluster.node(0).state().lwwMap("map", Codec.STRING).put("k", "v");
         cluster.node(2).state().nodeState(Codec.STRING).put("k", "v");
         cluster.runFor(ofSeconds(5));
         Grapevine asked = cluster.node(1);
 
-        assertRefused(ask(asked, new SetQuota("map", 5, Mode.IF_SAFE)), "bytes already");
-        assertRefused(ask(asked, new SetQuota("mop", 5_000, Mode.IF_SAFE)), "check the name");
-        assertRefused(ask(asked, new SetQuota("map", Long.MAX_VALUE, Mode.IF_SAFE)), "no room for the others");
-        assertRefused(ask(asked, new SetQuota("map", 5_000, Mode.IF_SAFE)), "writes are off on closed");
-        assertDone(ask(asked, new SetQuota("map", 5_000, Mode.FORCE)));
-
-        assertThat(cluster.nodes())
-                .extracting(node -> ask(node, new State("map", Paging.FIRST))
-                        .collections()
-                        .getFirst()
-                        .quotaBytes())
-                .containsExactly(5_000L, 5_000L, 0L);
         assertThat(ask(asked, new Delete(select("closed", "k"), Mode.FORCE))
                         .failures()
                         .toString())

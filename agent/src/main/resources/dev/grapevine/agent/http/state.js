@@ -72,7 +72,7 @@ function repairs(selection, prefix, total) {
     type !== 'node-state' && { name: 'state put', label: 'Write a value', effect: 'The text is written on all nodes, as UTF-8 and without an expiry. The application must be able to decode it.',
       query: selection, operands: [collection, ...fields.map(field => field.toUpperCase())], options: { type },
       fields: fields.map(name => ({ name, title: 'The ' + name })), fill: values => ({ key: values.key ?? [], body: values[fields.at(-1)] }) },
-    type !== 'node-state' && { name: 'state quota', label: 'Set the quota', effect: 'A node keeps this quota until it restarts, so also change it in the application.',
+    type !== 'node-state' && { name: 'state quota', label: 'Set the quota', effect: 'This quota holds on all nodes instead of the application’s, also after restarts. Enter 0 to go back to the application’s.',
       query: { collection }, operands: [collection, 'SIZE'],
       fields: [{ name: 'size', title: 'The quota in MiB', type: 'number', min: 0, step: 'any' }], fill: ({ size }) => ({ bytes: Math.round(size * 2 ** 20) }) },
     total > 0 && deletion(selection, prefix ? 'Delete the keys with this prefix' : 'Delete all', { prefix })];

@@ -81,8 +81,9 @@ class ManagementCommandsIT {
     @Test
     void stateIsShownAndRepaired() {
         assertThat(cli(0, "state quota config 1MB"))
-                .containsSubsequence("Plan: set the quota", "application, other", "Done");
+                .containsSubsequence("Plan: set the quota", "until it is reset", "Done");
         assertThat(cli(0, "state")).containsPattern("config +lww-map +2 .*1,000,000");
+        assertThat(cli(0, "state quota config default")).containsSubsequence("Plan: reset the quota", "Done");
         assertThat(cli(0, "state verify")).contains("Verified: 2 of 2 members", "No difference");
         assertThat(cli(0, "state get config")).contains("blue", "two\\nlines", "application");
         assertThat(cli(0, "state delete config mode --dry-run")).contains("nothing was changed");

@@ -3,7 +3,6 @@ package dev.grapevine.node.management;
 import static dev.grapevine.node.logging.OperatorLog.LOG;
 
 import dev.grapevine.Keyring;
-import dev.grapevine.ReplicatedState;
 import dev.grapevine.ServiceRegistry;
 import dev.grapevine.core.Address;
 import dev.grapevine.management.Management;
@@ -44,7 +43,6 @@ public final class LocalManagement {
     private final HealthMonitor health;
     private final Supplier<Map<String, Long>> metrics;
     private final Supplier<? extends ServiceRegistry> services;
-    private final ReplicatedState replicated;
     private final Address address;
     private final boolean allowsWrites;
     private final Replacements replacements;
@@ -78,7 +76,6 @@ public final class LocalManagement {
         this.health = health;
         this.metrics = metrics;
         this.services = services;
-        this.replicated = replicated;
         this.allowsWrites = allowsWrites;
         Replica replica = replicated.replica();
         address = replica.driver().address();
@@ -244,10 +241,6 @@ public final class LocalManagement {
                 if (forWrite) checkWritable();
                 yield ownKeys.describe();
             }
-            case PeerRequest.CheckWritable() -> {
-                checkWritable();
-                yield new PeerRequest.Done();
-            }
             case PeerRequest.Write write -> {
                 checkWritable();
                 apply(write);
@@ -260,8 +253,6 @@ public final class LocalManagement {
         switch (write) {
             case PeerRequest.RemoveMember remove -> removal.removeHere(remove.member());
             case PeerRequest.DeleteOwnState delete -> repairs.deleteOwnState(delete.selection());
-            case PeerRequest.SetOwnQuota quota ->
-                replicated.setQuota(quota.collection(), quota.bytes()).join();
             case PeerRequest.ControlOwnJob control -> groups.controlHere(control.request());
             case PeerRequest.ReleaseOwnLock release -> groups.releaseHere(release.request());
             case PeerRequest.InstallOwnKey install -> ownKeys.install(install.wrapped());

@@ -34,9 +34,6 @@ sealed interface PeerRequest<R extends Record> {
     /** @param forWrite whether a member that allows no writes rejects it */
     record OwnKeys(boolean forWrite) implements PeerRequest<KeysReport.MemberKeys> {}
 
-    /** Rejected by a member that allows no writes. */
-    record CheckWritable() implements PeerRequest<Done> {}
-
     /** A member's part in a write that another has checked. */
     sealed interface Write extends PeerRequest<Done> {
         Audit audit();
@@ -48,8 +45,6 @@ sealed interface PeerRequest<R extends Record> {
     record RemoveMember(String member, Audit audit) implements Write {}
 
     record DeleteOwnState(ManagementRequest.Selection selection, Audit audit) implements Write {}
-
-    record SetOwnQuota(String collection, long bytes, Audit audit) implements Write {}
 
     /** @param wrapped see {@link KeyRotation#wrap} */
     record InstallOwnKey(Map<String, String> wrapped, Audit audit) implements Write {}

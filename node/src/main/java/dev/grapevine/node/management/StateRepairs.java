@@ -97,18 +97,31 @@ record StateRepairs(
                         : List.of(String.valueOf(
                                 LocalManagement.rejectionFor(error).getMessage())))
                 .completeOnTimeout(
-                        List.of("the delete is still in progress: follow it with 'grapevine state'"),
+                        List.of("the write is still in progress: follow it with 'grapevine state'"),
                         TIMEOUT.toSeconds(),
                         TimeUnit.SECONDS)
                 .join();
     }
 
     WritePlan planQuota(String collection, long bytes) {
-        if (bytes <= 0) throw ManagementException.invalid("the quota must be positive: " + bytes);
+        if (bytes < 0) throw ManagementException.invalid("the quota must not be negative: " + bytes);
         Quotas quotas = replica.machine().quotas();
+        StateCommand.Write override = Quotas.override(collection, bytes);
+        if (bytes == 0 && !quotas.isOverridden(collection))
+            throw ManagementException.invalid("no operator has set a quota of '" + collection
+                    + "': 'grapevine state get grapevine/quotas' lists those that are set");
+        return new WritePlan(
+                bytes == 0
+                        ? "reset the quota of '" + collection + "' to that of the application on all members"
+                        : "set the quota of '" + collection + "' to " + bytes
+                                + " bytes on all members, until it is reset",
+                bytes == 0 ? List.of() : risksOfQuota(quotas, collection, bytes),
+                audit -> awaitReplication(replica.writeInParts(Set.of(collection), name -> override)));
+    }
+
+    private static List<String> risksOfQuota(Quotas quotas, String collection, long bytes) {
         long used = quotas.usedBytes(collection);
-        var writable = peers.askLive(new PeerRequest.CheckWritable());
-        List<String> risks = new ArrayList<>(writable.describeErrors("the old quota stays on"));
+        List<String> risks = new ArrayList<>();
         if (used == 0) risks.add("no map, set or counter '" + collection + "' has entries: check the name");
         if (bytes < used) risks.add("it takes " + used + " bytes already, so writes that enlarge it will fail");
         if (bytes > quotas.limitBytes())
@@ -116,12 +129,6 @@ record StateRepairs(
                     + " bytes, so it can leave no room for the others");
         if (Namespaces.isControl(CollectionType.SET.collection(collection)))
             risks.add("'" + collection + "' is Grapevine's own control data");
-        Set<String> members = writable.values().keySet();
-        return new WritePlan(
-                "set the quota of '" + collection + "' to " + bytes + " bytes on " + PeerClient.list(members)
-                        + ", until each restarts",
-                risks,
-                audit -> peers.ask(members, new PeerRequest.SetOwnQuota(collection, bytes, audit))
-                        .describeErrors("the quota is not set on"));
+        return risks;
     }
 }
