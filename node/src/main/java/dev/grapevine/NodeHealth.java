@@ -85,6 +85,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         STATE_SET_ASIDE(Feature.STATE, "grapevine state set-aside --addr ADDRESS"),
         /** In the last 40 s an audit has found that this node's values differ from those of other replicas. */
         STATE_DIVERGED(Feature.STATE, "grapevine state verify --addr ADDRESS"),
+        /** In the last 40 s this node has dropped concurrent values of a multi-value map, since one key had more than 8 MiB. */
+        SIBLINGS_DROPPED(Feature.STATE, "grapevine state get COLLECTION --addr ADDRESS"),
         /** For lack of memory, deletes are forgotten before {@link Grapevine.Builder#maxSeparation} has passed. */
         SEPARATION_SHORTENED(Feature.STATE, "grapevine state --addr ADDRESS"),
         /** A collection is at its {@linkplain ReplicatedState#setQuota quota}, and rejects writes that would make it larger. */

@@ -90,6 +90,23 @@ class StateLimitsTest {
         assertThat(other.state().status().usedBytes("reports")).isZero();
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
+    void droppedSiblingsShowInHealthForAWhile(SimulatedCluster cluster) {
+        start(cluster, i -> false);
+        for (Grapevine node : cluster.nodes())
+            node.state().multiValueMap("files", Codec.BYTES).put("k", new byte[3 << 20]);
+        cluster.runFor(ofSeconds(10));
+
+        assertThat(cluster.nodes().stream().flatMap(node -> node.health().reason(Kind.SIBLINGS_DROPPED).stream()))
+                .isNotEmpty()
+                .allSatisfy(reason -> {
+                    assertThat(reason.affected()).containsExactly("files");
+                    assertThat(reason.message()).contains("files/k", "the largest 1");
+                });
+        awaitHealthyAndEqual(cluster);
+    }
+
     @GrapevineTest(nodes = 2, seeds = 1)
     void servicesWorkWhileTheStateIsFull(SimulatedCluster cluster) {
         start(cluster, i -> true);

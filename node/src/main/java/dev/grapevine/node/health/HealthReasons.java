@@ -92,6 +92,16 @@ public final class HealthReasons {
                         + "check this host's memory and disk, and report it as a bug");
     }
 
+    static Reason siblingsDropped(StateEvent.SiblingsDropped dropped) {
+        String collection = Namespaces.collectionOf(dropped.key());
+        return new Reason(
+                Kind.SIBLINGS_DROPPED,
+                List.of(collection),
+                "the concurrent values of " + collection + "/" + dropped.key().name() + " exceeded "
+                        + dropped.limitBytes() + " bytes, so the largest " + dropped.count()
+                        + " were dropped: write the key again, and split such values over several keys");
+    }
+
     static Reason separationShortened(long millis) {
         return of(
                 Kind.SEPARATION_SHORTENED,

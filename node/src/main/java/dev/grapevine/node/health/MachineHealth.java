@@ -107,6 +107,7 @@ public final class MachineHealth {
             case PeerRefused refused when refused.isDialed() -> onRefused(refused.address(), refused.message());
             case RuntimeEvent.TlsFailed failed when failed.isDialed() -> onRefused(failed.peer(), failed.message());
             case StateEvent.Diverged diverged -> losses.add(HealthReasons.diverged(diverged));
+            case StateEvent.SiblingsDropped dropped -> losses.add(HealthReasons.siblingsDropped(dropped));
             // A gap in what a node replays from before it joined is no fault.
             case TopicEvent.Lost lost
             when machine.topics().hadJoined(lost.publishedNanos()) ->
