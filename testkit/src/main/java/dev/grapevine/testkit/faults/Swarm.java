@@ -146,14 +146,15 @@ public record Swarm(
         return (int) logUniform(random, sizes.length, Plan.MAX_MEMBERS + 1);
     }
 
+    private List<String> namedWorkloads() {
+        List<String> named = new ArrayList<>(required);
+        for (String name : workloads) if (only.contains(name) && !without.contains(name)) named.add(name);
+        return named;
+    }
+
     private List<String> drawWorkloads(Setup seeded, Focus focus, Set<Option> options) {
-        List<String> chosen = new ArrayList<>(required);
-        if (Stream.concat(workloads.stream(), required.stream()).anyMatch(only::contains)) {
-            chosen.addAll(workloads.stream()
-                    .filter(name -> only.contains(name) && !without.contains(name))
-                    .toList());
-            return chosen;
-        }
+        List<String> chosen = namedWorkloads();
+        if (Stream.concat(workloads.stream(), required.stream()).anyMatch(only::contains)) return chosen;
         List<String> allowed = new ArrayList<>(workloads);
         allowed.removeIf(
                 name -> without.contains(name) || options.contains(Option.QUIET_NIGHTS) && !BOUNDED.contains(name));
@@ -176,6 +177,7 @@ public record Swarm(
                         ? only.contains(Plan.label(option))
                         : seeded.random(option.name()).nextDouble() < focus.probability(option))
                 .forEach(chosen::add);
+        if (!isGiven && !BOUNDED.containsAll(namedWorkloads())) chosen.remove(Option.QUIET_NIGHTS);
         return withoutConflicts(chosen);
     }
 

@@ -26,6 +26,7 @@ final class TombstoneWorkload implements Workload {
     record Tombstones(int before, int after, boolean listsFailedMember) {}
 
     private double nextBurstAt;
+    private int bursts;
     private boolean hasLargeState;
 
     @Override
@@ -48,10 +49,12 @@ final class TombstoneWorkload implements Workload {
                 Stream.generate(() -> instance.unique("q")).limit(ELEMENTS).toList();
         elements.forEach(queue::add);
         instance.after(0.5, () -> elements.forEach(queue::remove));
-        instance.after(
-                COLLECTION_SECONDS,
-                () -> instance.record(new Tombstones(
-                        before, state.status().tombstones(), listedFailedMember || listsFailedMember(instance))));
+        int burst = ++bursts;
+        instance.after(COLLECTION_SECONDS, () -> {
+            if (burst != bursts) return; // this process's clock was slow, and the count would have the next burst
+            instance.record(new Tombstones(
+                    before, state.status().tombstones(), listedFailedMember || listsFailedMember(instance)));
+        });
     }
 
     private static boolean listsFailedMember(Instance instance) {

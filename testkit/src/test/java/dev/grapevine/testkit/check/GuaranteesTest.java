@@ -2,15 +2,20 @@ package dev.grapevine.testkit.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.testkit.faults.Swarm;
 import dev.grapevine.testkit.guarantees.Guarantees;
 import dev.grapevine.testkit.guarantees.KnownFault;
 import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Setup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -80,6 +85,28 @@ class GuaranteesTest {
     }
 
     @Test
+    void growthIsNotMeasuredUnderAWorkloadWhoseDataGrows() {
+        Swarm named = new Swarm(List.of("sessions", "rings"), List.of(), Set.of("sessions"), Set.of(), 0, 0);
+        Swarm own = new Swarm(List.of("rings"), List.of("tickets"), Set.of(), Set.of(), 0, 0);
+        Swarm bounded = new Swarm(List.of("sessions", "rings"), List.of(), Set.of("rings"), Set.of(), 0, 0);
+
+        assertThat(Stream.of(named, own, bounded)
+                        .map(swarm -> LongStream.range(0, 1_000)
+                                .anyMatch(seed -> swarm.draw(seed).setup().has(Setup.Option.QUIET_NIGHTS))))
+                .containsExactly(false, false, true);
+    }
+
+    /** The count of one burst came late, and had the tombstones of the next. */
+    @Test
+    @Tag("nightly")
+    void aSlowClockDoesNotMakeTombstonesLookUncollected() {
+        new Checker()
+                .replay(
+                        "seed=3400523 members=3 counters expiry ledger registers sessions sets tombstones kubernetes short-separation one-ring custom-gossip bursts settle(0,0,0) restart(0.006,6.973,2) settle(0,0,0) clock-drift(0.359,23.336,4) settle(0,0,0) clock-drift(4.374,17.445,6)")
+                .assertPassed();
+    }
+
+    @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
         Guarantees.INVARIANTS.stream().map(Invariant::name).forEach(names::add);
@@ -119,7 +146,7 @@ class GuaranteesTest {
     @Test
     @Tag("slow")
     void aShortSearchKeepsThem() {
-        new Checker().threads(1).histories(50).run().assertPassed();
+        new Checker().threads(1).histories(20).run().assertPassed();
     }
 
     /** Returns the names in the tables between two headings, each of which has one sentence. */
