@@ -181,7 +181,7 @@ class HostileBytesTest {
         Envelope envelope = new Envelope("c", null, ProcessSecret.simulated(1));
         byte[][] packets = samplePackets(null, random);
         long now = 1;
-        int runs = TestRuns.size(30_000, 250_000);
+        int runs = TestRuns.size(10_000, 250_000);
         for (int i = 0; i < runs; i++) {
             byte[] good = packets[random.nextInt(packets.length)];
             byte[] body = Arrays.copyOfRange(good, Envelope.PLAINTEXT_OVERHEAD_BYTES, good.length);

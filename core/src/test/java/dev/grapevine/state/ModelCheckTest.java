@@ -108,7 +108,7 @@ class ModelCheckTest {
 
     @ParameterizedTest(name = "LWW: {0}")
     @ValueSource(booleans = {false, true})
-    @Tag("slow")
+    @Tag("nightly")
     void everyInterleavingConvergesAndResurrectsNothing(boolean isLww) {
         Deque<World> frontier = new ArrayDeque<>();
         Set<String> visited = new HashSet<>();

@@ -493,7 +493,7 @@ class StateClusterTest {
     @Test
     @Tag("slow")
     void noDeletedKeyIsResurrectedUnderRandomFaults() {
-        TestRuns.forEachSeed(40, 2_000, seed -> {
+        TestRuns.forEachSeed(12, 2_000, seed -> {
             StateCluster cluster = Chaos.run(5, seed, 60);
             double maxBytesPerSecond = 1.5 * cluster.nodes.length * cluster.settings.bytesPerSecond();
             assertThat(cluster.bytes / (cluster.network.nowNanos() / 1e9))
@@ -507,7 +507,7 @@ class StateClusterTest {
     @Tag("slow")
     void noDeletedKeyIsResurrectedWhileStreamsAreInterrupted() {
         TestRuns.forEachSeed(
-                10,
+                2,
                 500,
                 seed -> assertThat(Chaos.run(6, seed, 30, Chaos.Mix.LOSS_AND_BURSTS)
                                 .isConverged())

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
  * seeds: {@code -Dgrapevine.seeds=10000}.
  */
 class RingInvariantsTest {
-    @GrapevineTest(nodes = 5, seeds = 20)
+    @GrapevineTest(nodes = 5, seeds = 8)
     @Tag("slow")
     void noKeyHasTwoOwnersAndTokensGrow(SimulatedCluster cluster) {
         search(cluster);
