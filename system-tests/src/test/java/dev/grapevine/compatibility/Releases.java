@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /** The fixtures of each release. They are written once, by {@link #main}, and never changed. */
 public final class Releases {
-    static final String CLUSTER = "fixture";
+    public static final String CLUSTER = "fixture";
     static final Path REFUSED = Path.of("src", "test", "resources", "refused", "0.1.0");
     private static final Path ROOT = Path.of("src", "test", "resources", "releases");
 
@@ -22,6 +22,16 @@ public final class Releases {
         try (Stream<Path> releases = Files.list(ROOT)) {
             return releases.sorted().toList();
         }
+    }
+
+    /** Returns the encryption key of the samples. */
+    public static byte[] key() {
+        return RecordedPacket.KEY.clone();
+    }
+
+    /** Copies the data directory that a node of the latest release has left in a crash. {@link DataDirectoryIT} has its contents. */
+    public static void copyLatestData(Path to) throws IOException {
+        copy(all().getLast().resolve("data"), to);
     }
 
     /** Returns the files below a directory in hex, by their relative paths. */

@@ -3,6 +3,7 @@ package dev.grapevine.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.grapevine.compatibility.Releases;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +23,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rolls a cluster of processes under load to the {@link NextRelease} and back, on the same data directories. */
+/**
+ * Rolls a cluster of processes under load to the {@link NextRelease} and back, on the same data directories.
+ * The first of them is the frozen sample of the latest release.
+ */
 @Tag("long")
 class UpgradeIT {
     static final int MEMBERS = 3;
@@ -45,6 +49,7 @@ class UpgradeIT {
     @Test
     void aRollingUpgradeAndARollbackLoseNothing() throws Exception {
         NextRelease.build(directory.resolve("next"));
+        Releases.copyLatestData(directory.resolve("m0"));
         for (int i = 0; i < MEMBERS; i++) start(i, false);
         awaitProgress();
 
@@ -75,6 +80,7 @@ class UpgradeIT {
         Files.createFile(directory.resolve("stop-writes"));
         await().atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1)).untilAsserted(this::checkState);
         for (int i = 0; i < MEMBERS; i++) leave(i);
+        assertThat(ofAll("sample")).hasSameSizeAs(all).containsOnly("[value, nothing, [kept], 3, [from a, from b]]");
         checkLocks();
         all.forEach(UpgradeIT::checkTopic);
         System.out.printf(

@@ -3,15 +3,18 @@ package dev.grapevine.system;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.ReplicatedState;
 import dev.grapevine.RingOptions;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
+import dev.grapevine.compatibility.Releases;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.Lease;
 import dev.grapevine.core.Guarantee;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.TreeSet;
 
 /** A member of {@link UpgradeIT}. It writes, publishes and locks as fast as it can. Arguments: its data directory, its address, the seeds. */
@@ -27,12 +30,14 @@ public final class UpgradeMain {
         try (Grapevine node = Grapevine.builder(name)
                 .bind(args[1])
                 .seeds(args[2])
-                .encryptionKey(new byte[32])
+                .cluster(Releases.CLUSTER)
+                .encryptionKey(Releases.key())
                 .dataDirectory(directory)
                 .topicBufferBytes(256 << 20) // every newcomer must get all messages
                 .start(UpgradeMain::beforeJoin)) {
             node.initialSync(TIMEOUT).join();
-            Coordination group = Coordination.open(node, "group", RingOptions.exclusive(UpgradeIT.MEMBERS));
+            System.out.println("sample " + sample(node.state()));
+            Coordination group = Coordination.open(node, "locks", RingOptions.exclusive(UpgradeIT.MEMBERS));
             for (int round = 1; !Files.deleteIfExists(directory.resolveSibling(name + ".leave")); round++) {
                 if (Files.exists(directory.resolveSibling("stop-writes"))) report(node);
                 else work(node, group, round);
@@ -41,8 +46,19 @@ public final class UpgradeMain {
         }
     }
 
+    /** Returns a value of each type from the frozen data directory, on which the first node has started. */
+    private static List<Object> sample(ReplicatedState state) {
+        return List.of(
+                state.lwwMap("map", Codec.STRING).get("kept").orElse("nothing"),
+                state.lwwMap("map", Codec.STRING).get("removed").orElse("nothing"),
+                new TreeSet<>(state.set("set", Codec.STRING).elements()),
+                state.counter("counter").value(),
+                new TreeSet<>(
+                        state.multiValueMap("siblings", Codec.STRING).get("key").values()));
+    }
+
     private static LwwMap<String> map(Grapevine node) {
-        return node.state().lwwMap("map", Codec.STRING);
+        return node.state().lwwMap("written", Codec.STRING);
     }
 
     private static Topic<String> topic(Grapevine node) {
@@ -66,7 +82,7 @@ public final class UpgradeMain {
         try (Lease lease = group.lock(lock).acquire(TIMEOUT).join()) {
             long from = System.nanoTime(); // one clock for all processes of a host
             map(node).put(id, id).join();
-            node.state().counter("counter").add(1).join();
+            node.state().counter("writes").add(1).join();
             node.state().flush().join();
             System.out.println("wrote " + id);
             long to = System.nanoTime();
@@ -76,7 +92,7 @@ public final class UpgradeMain {
     }
 
     private static void report(Grapevine node) throws InterruptedException {
-        System.out.println("state " + node.state().counter("counter").value() + " "
+        System.out.println("state " + node.state().counter("writes").value() + " "
                 + node.state().status().digest() + " "
                 + String.join(" ", new TreeSet<>(map(node).keys())));
         Thread.sleep(500); // paces the reports
