@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The applications in {@code src/test/resources/spring-cloud}, built as a user would: with Spring's BOMs and starters. */
-final class SpringBuild {
+public final class SpringBuild {
     /** A version of Spring Boot, its starter for Spring MVC, and its release train of Spring Cloud. */
     enum Release {
         BOOT_3("3.5.16", "web", "2025.0.3", "6.10.0"),
@@ -108,6 +108,19 @@ final class SpringBuild {
                         : starters("boot", "session-" + store);
         String database = store.equals("jdbc") ? dependency("com.h2database", "h2", "") : "";
         return resolve(parent, release, starters("boot", release.web, "security") + session + database);
+    }
+
+    /** Returns a class path with {@code SoakSessions} and all that it needs. */
+    public static String soakSessions(Path parent, Path testClasses) throws Exception {
+        SpringBuild spring = resolve(
+                        parent,
+                        Release.BOOT_4,
+                        dependency("org.springframework.session", "spring-session-core", "")
+                                + dependency("org.springframework", "spring-context", ""))
+                .withGrapevine();
+        return new SpringBuild(spring.directory, spring.classPath + ":" + testClasses)
+                .compile("SoakSessions")
+                .classPath;
     }
 
     /** Resolves the fabric8 client that Spring Cloud Kubernetes uses. */

@@ -50,6 +50,9 @@ final class Journal {
     /** The bytes that the process has sent so far. */
     record Sent(long bytes) {}
 
+    /** A sample of the checks that a {@link SessionLoad} has made. */
+    record SessionChecked() {}
+
     /** The history ends. */
     record End() {}
 

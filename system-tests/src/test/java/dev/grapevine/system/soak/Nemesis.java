@@ -29,6 +29,7 @@ final class Nemesis {
     private final SoakLog log;
     private final Random random;
     private int cycles; // through all kinds; in every other one the faults are brief, and need not show in health
+    private double lastFaultEnd;
     private final Queue<Action> upcoming = new ArrayDeque<>();
 
     Nemesis(SoakCluster cluster, Journal journal, SoakLog log) {
@@ -65,6 +66,8 @@ final class Nemesis {
                     this::partition));
             cycles++;
             if (cluster.canSkewClocks()) actions.add(() -> skewClock(pick(cluster.members())));
+            if (Boolean.getBoolean("grapevine.onlyRollouts"))
+                actions.subList(1, actions.size()).clear();
             Collections.shuffle(actions, random);
             upcoming.addAll(actions);
         }
@@ -78,6 +81,8 @@ final class Nemesis {
     }
 
     private void rollOut(List<String> names, boolean replaces) throws Exception {
+        // So that no earlier fault explains a call that fails in it.
+        Thread.sleep(Duration.ofMillis((long) (1e3 * Math.max(0, lastFaultEnd + SoakRun.RECOVERY - journal.now()))));
         for (String name : names) {
             inject(Cause.LEAVE, List.of(name), () -> cluster.stop(name, "TERM"));
             if (replaces) cluster.replace(name);
@@ -168,6 +173,7 @@ final class Nemesis {
         double start = journal.now();
         action.run();
         double seconds = journal.now() - start;
+        if (cause != Cause.LEAVE && (cause != Cause.START || targets.size() > 1)) lastFaultEnd = journal.now();
         List<Integer> hosts = targets.stream().map(cluster::host).toList();
         journal.write(
                 new Journal.Entry(start, Journal.CLUSTER, new Journal.Fault(cause, hosts, cause.name(), seconds)));

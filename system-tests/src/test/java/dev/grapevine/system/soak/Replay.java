@@ -1,6 +1,7 @@
 package dev.grapevine.system.soak;
 
 import dev.grapevine.system.soak.Journal.Entry;
+import dev.grapevine.testkit.history.Disturbance;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.HistoryWriter;
@@ -19,6 +20,8 @@ import java.util.Map;
 final class Replay {
     /** A process whose heartbeat is a second late may miss the shortest timeout, that of a rate limiter. */
     private static final double STARVATION = SoakMember.HEARTBEAT_MILLIS / 1e3 + 1;
+
+    private static final String STARVED = "CPU starvation";
 
     private final HistoryWriter writer = new HistoryWriter(SoakSetup.SETUP, () -> this.now);
     private final History history = writer.history();
@@ -56,13 +59,17 @@ final class Replay {
                     awakeAt.put(entry.process(), Math.max(since, entry.at()));
                     if (entry.at() - since <= STARVATION) continue;
                     Journal.Started starved = processes.get(entry.process());
-                    Journal.Fault pause = new Journal.Fault(
-                            Cause.PAUSE, List.of(starved.host()), "CPU starvation", entry.at() - since);
+                    Journal.Fault pause =
+                            new Journal.Fault(Cause.PAUSE, List.of(starved.host()), STARVED, entry.at() - since);
                     pauses.add(new Entry(since, Journal.CLUSTER, pause));
                 }
                 default -> {}
             }
         return pauses;
+    }
+
+    static boolean isStarvation(Disturbance fault) {
+        return fault.toString().equals(STARVED);
     }
 
     private void apply(Entry entry) {

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,34 @@ class ReplayTest {
                 .singleElement()
                 .returns(1.5, Disturbance::from)
                 .returns(5.0, Disturbance::to);
+    }
+
+    @Test
+    void aFailedCallCountsAgainstARolloutUnlessARealFaultIsRecent() throws IOException {
+        Journal member = new Journal(directory, "m1", 0);
+        fault(0, Disturbance.Cause.START);
+        fault(100, Disturbance.Cause.LEAVE);
+        fault(110, Disturbance.Cause.CRASH);
+        for (double at : List.of(101.0, 111.0))
+            member.write(new Entry(at, 0, new Complaint(Complaint.Kind.FAILED, "timed out")));
+
+        assertThat(violations()).containsExactly("rollouts-fail-no-call: m1#0: timed out");
+        assertThat(FailedCalls.byCause(Replay.of(directory))).isEqualTo(Map.of(FailedCalls.ROLLOUT, 1L, "CRASH", 1L));
+    }
+
+    @Test
+    void onlyAPartitionAndNoCrashExplainsAStaleSession() throws IOException {
+        Journal member = new Journal(directory, "m1", 0);
+        fault(100, Disturbance.Cause.CRASH);
+        fault(110, Disturbance.Cause.PARTITION);
+        for (double at : List.of(101.0, 111.0))
+            member.write(new Entry(at, 0, new Complaint(Complaint.Kind.STALE_SESSION, "gone")));
+
+        assertThat(violations()).containsExactly("sessions-are-current: m1#0: gone");
+    }
+
+    private void fault(double at, Disturbance.Cause cause) {
+        test.write(new Entry(at, Journal.CLUSTER, new Journal.Fault(cause, List.of(2), cause.name(), 2)));
     }
 
     /** Writes the line by hand, since the fact's class is not public. */

@@ -44,6 +44,7 @@ final class SoakCluster implements AutoCloseable {
 
     private final Path directory;
     private final Journal journal;
+    private final String sessionClassPath;
     private final List<String> names = new ArrayList<>();
     private final TestNetwork network;
     private final Map<String, Process> processes = new LinkedHashMap<>();
@@ -57,11 +58,15 @@ final class SoakCluster implements AutoCloseable {
     private int replacements;
     private int starts;
 
-    /** @param checkout the build that all processes run at first */
-    SoakCluster(Path directory, Journal journal, Path checkout)
+    /**
+     * @param checkout the build that all processes run at first
+     * @param sessionClassPath see {@link SessionLoad.Store}
+     */
+    SoakCluster(Path directory, Journal journal, Path checkout, String sessionClassPath)
             throws IOException, InterruptedException, GeneralSecurityException {
         this.directory = directory;
         this.journal = journal;
+        this.sessionClassPath = sessionClassPath;
         for (int i = 1; i <= SoakSetup.SETUP.members(); i++) names.add("m" + i);
         for (int i = 1; i <= SoakSetup.AGENTS; i++) names.add("agent" + i);
         for (String name : names()) checkouts.put(name, checkout);
@@ -231,8 +236,8 @@ final class SoakCluster implements AutoCloseable {
                     "--http=" + address(name) + ":8500",
                     "--dns=" + address(name) + ":8600");
         // The workloads come from this build, so that all journals have the same facts.
-        String classPath =
-                location(SoakMember.class) + ":" + location(Guarantees.class) + ":" + distribution.resolve("lib/*");
+        String classPath = location(SoakMember.class) + ":" + location(Guarantees.class) + ":"
+                + distribution.resolve("lib/*") + ":" + sessionClassPath;
         return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",
@@ -255,7 +260,7 @@ final class SoakCluster implements AutoCloseable {
                 String.valueOf(disks.indexOf(memberName(name))));
     }
 
-    private static Path location(Class<?> type) {
+    static Path location(Class<?> type) {
         return Path.of(URI.create(
                 type.getProtectionDomain().getCodeSource().getLocation().toString()));
     }

@@ -2,6 +2,7 @@ package dev.grapevine.system.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.system.SpringBuild;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
  * run under TLS while a {@link Nemesis} rolls them out, kills, suspends and partitions them, fills their disks, blocks UDP
  * and skews their clocks. Each member writes a {@link Journal}, a {@link Replay} merges them into one history, and {@link
  * SoakInvariants} judges that. The test also checks what only real processes show: health reports the lasting faults, the
- * agents answer by HTTP and DNS, and {@link ResourceUse} does not grow.
+ * agents answer by HTTP and DNS, HTTP sessions keep their promises ({@link SessionLoad}), no call fails in a graceful rollout
+ * ({@link FailedCalls}), and {@link ResourceUse} does not grow. Its log says how idle the machine was, for the choice of a rate.
  * Needs Linux with {@code unshare}, {@code ip} and {@code nft}, and libfaketime for clock faults.
  *
  * <pre>
@@ -23,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * </pre>
  *
  * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (5), {@code grapevine.seed} (1),
- * {@code grapevine.rate} (10; see {@link SoakSetup#RATE}), and {@code
+ * {@code grapevine.rate} (10; see {@link SoakSetup#RATE}), {@code grapevine.onlyRollouts} (false), and {@code
  * grapevine.upgradeFrom}, an older checkout built with {@code scripts/maven -DskipTests package}, which the cluster runs
  * until the rolling restart halfway through. It must have the API that the workloads of this build use.
  */
@@ -36,8 +38,12 @@ class SoakIT {
         List<String> command = new ArrayList<>(List.of("unshare", "-rnm", SoakCluster.JAVA));
         for (String name : System.getProperties().stringPropertyNames())
             if (name.startsWith("grapevine.")) command.add("-D" + name + "=" + System.getProperty(name));
-        command.addAll(
-                List.of("-cp", System.getProperty("java.class.path"), SoakRun.class.getName(), directory.toString()));
+        command.addAll(List.of(
+                "-cp",
+                System.getProperty("java.class.path"),
+                SoakRun.class.getName(),
+                directory.toString(),
+                SpringBuild.soakSessions(directory, SoakCluster.location(SoakIT.class))));
         Process run = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
             run.inputReader().lines().forEach(System.out::println);

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Judges a history of real processes: by the checker's invariants, and by two that stand in for those about short times. */
+/** Judges a history of real processes: by the checker's invariants, and by some for real processes. */
 final class SoakInvariants {
     /** How long after an ungraceful fault a member may still be declared failed. */
     private static final int DETECTION = 60;
@@ -26,6 +26,8 @@ final class SoakInvariants {
                     Guarantees.INVARIANTS.stream(),
                     Stream.of(
                             new Invariant("no-complaints", SoakInvariants::noComplaints),
+                            new Invariant("sessions-are-current", SoakInvariants::sessionsAreCurrent),
+                            new Invariant("rollouts-fail-no-call", FailedCalls::noneInRollouts),
                             new Invariant("requests-are-answered", SoakInvariants::requestsAreAnswered)))
             .toList();
 
@@ -43,6 +45,8 @@ final class SoakInvariants {
             "message-or-loss-event",
             "replicas-converge",
             "counted-once",
+            "sessions-are-current",
+            "rollouts-fail-no-call",
             "requests-are-answered");
 
     /**
@@ -89,6 +93,7 @@ final class SoakInvariants {
             double at = complaint.at();
             boolean isExplained = switch (complaint.fact().kind()) {
                 case WRONG -> false;
+                case STALE_SESSION -> true; // an invariant of its own
                 case FAILED -> history.had(at - SoakRun.RECOVERY, at);
                 case UNHEALTHY -> history.had(at - SoakRun.RECOVERY - SoakRun.ALARM, at);
                 case MEMBER_FAILED ->
@@ -98,8 +103,26 @@ final class SoakInvariants {
         }
     }
 
+    /**
+     * Each side of a partition goes on with the sessions that it has, and a node that reaches no majority in time takes that for one.
+     * A session also ends when a wrong clock says so.
+     */
+    private static void sessionsAreCurrent(History history, Checks checks) {
+        for (Event<Journal.SessionChecked> check : history.events(Journal.SessionChecked.class))
+            checks.require(true, check, () -> "");
+        for (Event<Complaint> complaint : history.events(Complaint.class))
+            if (complaint.fact().kind() == Complaint.Kind.STALE_SESSION)
+                checks.require(
+                        history.disturbances(complaint.at() - SoakRun.RECOVERY, complaint.at()).stream()
+                                .anyMatch(fault -> Replay.isStarvation(fault)
+                                        || List.of(Cause.PARTITION, Cause.NETWORK, Cause.CLOCK)
+                                                .contains(fault.cause())),
+                        complaint,
+                        () -> complaint.instance() + ": " + complaint.fact().text());
+    }
+
     /** The start of the whole cluster is not graceful, since it takes all the CPU. */
-    private static boolean isGraceful(History history, Disturbance fault) {
+    static boolean isGraceful(History history, Disturbance fault) {
         boolean isFirst = history.disturbances().getFirst().equals(fault);
         return fault.cause() == Cause.LEAVE || (fault.cause() == Cause.START && !isFirst);
     }

@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * One member of the soak test, in its own process. It runs the checker's workloads, a {@link TrafficLoad} and a {@link
- * CacheLoad}, and writes what they record to its {@link Journal}. It prints one line when it is ready, and one for each
+ * One member of the soak test, in its own process. It runs the checker's workloads, a {@link TrafficLoad}, a {@link
+ * CacheLoad} and a {@link SessionLoad}, and writes what they record to its {@link Journal}. It prints one line when it is ready, and one for each
  * {@link Command} that it has read and carried out.
  *
  * <p>Arguments: host, member name, address, seeds, the test's directory, the origin of the journals, and the numbers of
@@ -77,7 +77,7 @@ public final class SoakMember {
     }
 
     /** Runs until the process is ended. */
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws IOException, ReflectiveOperationException {
         String host = args[0];
         String name = args[1];
         Path directory = Path.of(args[4]);
@@ -101,11 +101,13 @@ public final class SoakMember {
         member.join().run(host, directory);
     }
 
-    private void run(String host, Path directory) throws IOException {
+    private void run(String host, Path directory) throws IOException, ReflectiveOperationException {
         CacheLoad cache = new CacheLoad(tasks, host, directory);
+        SessionLoad sessions = new SessionLoad(tasks, host, directory);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             tasks.stopLoad();
             cache.stop();
+            sessions.stop();
             leave();
         }));
         tasks.every(HEARTBEAT_MILLIS, () -> instance.record(new Journal.Heartbeat(liveMembers())));
@@ -118,12 +120,14 @@ public final class SoakMember {
         cache.start();
         instance.call(new Lifecycle.InitialSync(SYNC_TIMEOUT), () -> node.initialSync(Duration.ofSeconds(SYNC_TIMEOUT)))
                 .join();
+        traffic.awaitGroup();
         instance.record(new Lifecycle.Ready(liveMembers().stream()
                 .filter(other -> !other.equals(node.name()))
                 .toList()));
         node.services().register(Service.named("soak").port(node.port())).join();
         node.aggregate("members").contribute(1).join();
         traffic.start();
+        sessions.start();
         tasks.every(10_000, () -> node.aggregate("members").read().join());
         tasks.every(10_000, this::report);
         System.out.println("ready");

@@ -32,7 +32,7 @@ public final class SoakRun {
 
     private SoakRun() {}
 
-    /** Takes one argument: the directory for data, logs and journals. */
+    /** Takes the directory for data, logs and journals, and the class path of the session store. */
     public static void main(String[] args) throws Exception {
         Path directory = Path.of(args[0]);
         Path current = Path.of("..").toAbsolutePath().normalize();
@@ -42,12 +42,14 @@ public final class SoakRun {
         ResourceUse resources = new ResourceUse(directory);
         int seconds = 60 * Integer.getInteger("grapevine.minutes", 120);
         double loadStoppedAt;
-        try (SoakCluster cluster = new SoakCluster(directory, journal, initial)) {
+        try (SoakCluster cluster = new SoakCluster(directory, journal, initial, args[1])) {
             if (!cluster.canSkewClocks()) log.print("libfaketime is not installed: no clock faults");
             Nemesis nemesis = new Nemesis(cluster, journal, log);
             nemesis.startAll();
             double end = journal.now() + seconds;
-            Thread.sleep(Duration.ofSeconds(RECOVERY));
+            CpuTime start = CpuTime.now();
+            Thread.sleep(Duration.ofSeconds(RECOVERY / 2));
+            logIdleShare(RECOVERY / 2, log);
             checkFromOutside(cluster, log);
 
             boolean upgraded = initial.equals(current);
@@ -58,13 +60,16 @@ public final class SoakRun {
                 }
                 nemesis.injectNext();
                 // Alternates between faults in quick succession and a full recovery.
-                Thread.sleep(Duration.ofSeconds(round % 2 == 0 ? 5 : RECOVERY + ALARM));
+                Thread.sleep(Duration.ofSeconds(round % 2 == 0 ? 5 : RECOVERY));
                 if (round % 2 == 0) continue;
+                logIdleShare(ALARM, log);
                 checkFromOutside(cluster, log);
                 cluster.complaints("m1").ifPresent(report -> log.violation("health has not recovered:\n" + report));
                 resources.sample(cluster);
             }
 
+            log.print("at the rate %d, the machine was %d %% idle in the whole run"
+                    .formatted(SoakSetup.RATE, start.idlePercentSince()));
             cluster.tellMembers(SoakMember.Command.STOP_LOAD);
             loadStoppedAt = journal.now();
             log.print("load stopped");
@@ -81,6 +86,12 @@ public final class SoakRun {
         System.exit(log.violations() == 0 ? 0 : 1);
     }
 
+    private static void logIdleShare(int seconds, SoakLog log) throws IOException, InterruptedException {
+        CpuTime start = CpuTime.now();
+        Thread.sleep(Duration.ofSeconds(seconds));
+        log.print("the machine was %d %% idle in %d s without faults".formatted(start.idlePercentSince(), seconds));
+    }
+
     private static void judge(History history, SoakLog log) {
         log.print("disturbances: "
                 + history.disturbances().stream()
@@ -89,6 +100,9 @@ public final class SoakRun {
                 history.healthyPeriods().stream().mapToDouble(Period::seconds).sum();
         log.print("%d events; %.0f of %.0f s were healthy"
                 .formatted(history.events().size(), healthy, history.now()));
+        log.print("failed calls, by the fault in or after which they failed: " + FailedCalls.byCause(history));
+        log.print(FailedCalls.callsInRollouts(history)
+                + " calls of the workloads were made in or after graceful rollouts");
         SoakInvariants.Evaluation evaluation = SoakInvariants.judge(history);
         log.print("invariants that applied: " + evaluation.applied());
         log.print("excuses: " + evaluation.excuses() + "; known faults: " + evaluation.knownFaults());

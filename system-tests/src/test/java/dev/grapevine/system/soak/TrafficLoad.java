@@ -7,6 +7,7 @@ import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.RateLimit;
+import dev.grapevine.coordination.RateLimiter;
 import dev.grapevine.core.Guarantee;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -24,6 +25,7 @@ final class TrafficLoad {
 
     private final Grapevine node;
     private final Tasks tasks;
+    private final Coordination group;
     private final Topic<byte[]> topic;
     private final Map<Long, Long> lastByProcess = new HashMap<>();
     private long sent;
@@ -31,9 +33,15 @@ final class TrafficLoad {
     TrafficLoad(Tasks tasks) {
         this.tasks = tasks;
         node = tasks.instance.node();
+        group = Coordination.open(node, "traffic", tasks.instance.pod().ringOptions());
         topic = node.topic("traffic", Codec.BYTES, new TopicOptions(Guarantee.FIFO, Duration.ofMinutes(2)));
         topic.onMessage(this::check);
         topic.onLost(loss -> tasks.complain(Complaint.Kind.WRONG, "lost " + loss));
+    }
+
+    /** Waits as the Spring starter does before it reports readiness, and like it goes on without the group. */
+    void awaitGroup() {
+        group.available(Duration.ofSeconds(20)).exceptionally(missing -> null).join();
     }
 
     void start() {
@@ -43,16 +51,13 @@ final class TrafficLoad {
                 INTERVAL_MILLIS,
                 () -> sessions.put(UUID.randomUUID().toString(), payload(), Duration.ofSeconds(20))
                         .join());
-        Coordination group =
-                Coordination.open(node, "traffic", tasks.instance.pod().ringOptions());
-        tasks.every(2 * INTERVAL_MILLIS, () -> useOnce(group));
+        tasks.every(2 * INTERVAL_MILLIS, this::useOnce);
     }
 
-    private static void useOnce(Coordination group) {
+    private void useOnce() {
         String name = UUID.randomUUID().toString();
-        group.rateLimiter("api", RateLimit.of(5, Duration.ofSeconds(1)))
-                .tryAcquire(name)
-                .join();
+        RateLimiter limiter = group.rateLimiter("api", RateLimit.of(5, Duration.ofSeconds(1)));
+        if (limiter.tryAcquire(name).join().isFallback()) throw new IllegalStateException("the rate limiter fell back");
         group.lock(name).acquire(Duration.ofSeconds(10)).join().close();
     }
 
