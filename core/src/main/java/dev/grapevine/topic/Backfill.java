@@ -29,6 +29,7 @@ record Backfill(TopicContext context) {
         private final PublisherLog.Retained batch;
         private final ArrayDeque<Source> sources = new ArrayDeque<>(0); // the first is being asked
         private boolean hasStarted;
+        private boolean lacksPublisher; // it was not in the member list when the sources were chosen
         private long dueNanos;
 
         private Request(PublisherLog.Retained batch) {
@@ -97,6 +98,7 @@ record Backfill(TopicContext context) {
         if (!request.hasStarted) {
             CoverageProbe.BATCH_BACKFILLED.hit();
             request.hasStarted = true;
+            request.lacksPublisher = context.node().member(log.publisher.origin()) == null;
             for (Address address : sources(log, request.batch)) request.sources.add(new Source(address, 0));
         } else if (request.dueNanos != 0) {
             Source silent = request.sources.remove();
@@ -104,11 +106,22 @@ record Backfill(TopicContext context) {
                 request.sources.add(new Source(silent.address, Math.min(silent.timeouts + 1, MAX_TIMEOUTS)));
         }
         Source next = request.sources.peek();
-        if (next == null) return false;
+        if (next == null) return awaitsMemberList(log, request);
         long number = request.batch.data.number();
         context.send(next.address, new TopicMessage.Want(log.key, number, number, false));
         long timeoutNanos = context.retryTimeout(context.settings.ackTimeoutNanos(), next.timeouts);
         request.dueNanos = context.nowNanos + timeoutNanos + queuedBytes * PeerLink.NANOS_PER_BYTE;
+        return true;
+    }
+
+    /** A node that joins can get a batch before the member list, and so before it knows anybody who has the rest. */
+    private boolean awaitsMemberList(PublisherLog log, Request request) {
+        if (!request.lacksPublisher) return false;
+        boolean isListed = context.node().member(log.publisher.origin()) != null;
+        if (!isListed && context.nowNanos - request.batch.receivedNanos >= TopicProtocol.CUT_OFF_NANOS) return false;
+        request.hasStarted = false;
+        request.dueNanos = context.nowNanos
+                + context.retryTimeout(context.settings.ackTimeoutNanos(), isListed ? 0 : MAX_TIMEOUTS);
         return true;
     }
 

@@ -5,11 +5,14 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 
 /** A copy that waited in a socket has an uncertain age. A member that starts when it expires must still see no hole. */
@@ -44,6 +47,35 @@ class TopicNewcomerTest {
         cluster.after(ofSeconds(10), () -> cluster.pause(1));
         cluster.after(ofSeconds(19), () -> cluster.resume(1));
         assertNewcomersSeeNoHole(cluster);
+    }
+
+    /** The seeds subscribe to nothing, as agents do, so their copies lack the bodies. The member list arrives after those. */
+    @GrapevineTest(nodes = 8, seeds = 1)
+    @Tag("slow")
+    void norIfItKnowsOnlyMembersThatDoNotSubscribe(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).tags(Map.of("padding", "x".repeat(400))));
+        cluster.awaitJoined();
+        Topic<String> topic = cluster.node(7).topic("t", Codec.STRING, FIFO);
+        topic.onMessage(message -> {});
+        for (int i = 0; i < 20; i++) {
+            topic.publish("m");
+            cluster.runFor(ofMillis(500));
+        }
+        Fault noList = cluster.dropTcp(0, 1, 2);
+        List<Object> heard = new ArrayList<>();
+        Topic<String> late = cluster.add().topic("t", Codec.STRING, FIFO);
+        late.onLost(heard::add);
+        late.onMessage(message -> heard.add(message.sequence()));
+        Fault onlySeeds = cluster.disconnect(7, 8);
+        for (int i = 0; i < 30; i++) {
+            topic.publish("m");
+            cluster.runFor(ofMillis(100));
+        }
+        noList.heal();
+        onlySeeds.heal();
+        cluster.runFor(ofSeconds(20));
+        assertThat(heard)
+                .hasToString(LongStream.rangeClosed(1, 50).boxed().toList().toString());
     }
 
     private static void assertNewcomersSeeNoHole(SimulatedCluster cluster) {
