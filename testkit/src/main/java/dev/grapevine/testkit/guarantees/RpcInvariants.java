@@ -10,6 +10,7 @@ import dev.grapevine.testkit.guarantees.RpcWorkload.Gathered;
 import dev.grapevine.testkit.guarantees.RpcWorkload.Handled;
 import dev.grapevine.testkit.history.Call;
 import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
@@ -39,6 +40,7 @@ final class RpcInvariants {
             new Invariant("requests-reach-participants", RpcInvariants::requestsReachParticipants),
             Timed.invariant("chains-complete", (history, checks) -> areAnswered(history, checks, true)),
             Timed.invariant("callers-are-isolated", (history, checks) -> areAnswered(history, checks, false)),
+            Timed.invariant("leaver-answers", RpcInvariants::leaverAnswers),
             new Invariant("queries-reach-all", RpcInvariants::queriesReachAll));
 
     private RpcInvariants() {}
@@ -139,6 +141,32 @@ final class RpcInvariants {
                                         && flood.instance()
                                                 .name()
                                                 .equals(call.operation().member())));
+    }
+
+    private static void leaverAnswers(History history, Checks checks) {
+        for (Call<RpcWorkload.AskLast> call : history.calls(RpcWorkload.AskLast.class)) {
+            double from = call.invokedAt();
+            double to = from + call.operation().timeout();
+            double since = history.lastHealthy(from);
+            boolean haveMet = history.instances().stream()
+                            .filter(other -> other == call.caller()
+                                    || (other.name().equals(call.operation().member()) && other.wasAwake(from, from)))
+                            .filter(other -> other.readyAt() <= since)
+                            .count()
+                    == 2;
+            boolean isGraceful = history.disturbances(since, to).stream()
+                    .allMatch(other -> other.cause() == Cause.START || other.cause() == Cause.LEAVE);
+            if (haveMet
+                    && isGraceful
+                    && call.caller().wasAwake(from, to)
+                    && to < history.now()
+                    && !hadFlood(history, from)) checks.require(call.succeeded(), from, "AskLast", call::toString);
+        }
+    }
+
+    private static boolean hadFlood(History history, double at) {
+        return history.events(Flood.class).stream()
+                .anyMatch(flood -> Math.abs(flood.at() - at) < 2 * RpcWorkload.TIMEOUT);
     }
 
     private static void queriesReachAll(History history, Checks checks) {

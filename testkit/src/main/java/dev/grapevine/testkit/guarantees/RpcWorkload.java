@@ -27,6 +27,9 @@ final class RpcWorkload implements Workload {
 
     record AskOwner(String request, String ring, String key, double timeout) implements Call.Timed {}
 
+    /** A request to a member that is about to end. Its handler outlasts the announcement of a leave. */
+    record AskLast(String member, double timeout) implements Call.Timed {}
+
     record Handled(String request) {}
 
     record Answered(String request, String member, String value) {}
@@ -44,6 +47,10 @@ final class RpcWorkload implements Workload {
         method(instance, "echo").onRequest(1, request -> echo(instance, request));
         method(instance, "slow").onRequest(1, request -> {
             instance.sleep(1);
+            request.respond("");
+        });
+        method(instance, "last").onRequest(request -> {
+            instance.sleep(2);
             request.respond("");
         });
         query(instance).onRequest(request -> request.respond(""));
@@ -108,6 +115,20 @@ final class RpcWorkload implements Workload {
                         .thenAccept(result -> instance.record(new Gathered(
                                 since, result.targets(), result.responses().size())));
         } else for (int i = random.nextInt(3); i > 0; i--) ask(instance, member, 0, false);
+    }
+
+    /** Spares most processes, whose leaves stay as quick as they can be. */
+    @Override
+    public void beforeEnd(Instance instance) {
+        if (instance.id() % 3 != 1) return;
+        instance.history().running().stream()
+                .filter(other -> other != instance && other.isAwake() && other.isReady())
+                .findFirst()
+                .ifPresent(caller -> caller.after(
+                        0,
+                        () -> caller.call(
+                                new AskLast(instance.name(), TIMEOUT),
+                                () -> method(caller, "last").request(instance.name(), "", seconds(TIMEOUT)))));
     }
 
     private static CompletableFuture<?> ask(Instance instance, String member, int hops, boolean isChained) {
