@@ -5,8 +5,10 @@ record Complaint(Kind kind, String text) {
     enum Kind {
         /** A workload has thrown, or a message of the {@link TrafficLoad} was lost, repeated or out of order. */
         WRONG,
-        /** A call has failed, a rate limiter has fallen back, or a cached row is stale. */
+        /** A call has failed, or a cached row is stale. */
         FAILED,
+        /** A rate limiter has decided without the owner of the key. A pause of half a second, as for a heap histogram, does that. */
+        FELL_BACK,
         /** A session lacks a write that was acknowledged, is gone, or has outlived its logout. */
         STALE_SESSION,
         /** The member's health has a reason. */

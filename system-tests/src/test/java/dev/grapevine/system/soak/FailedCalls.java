@@ -48,7 +48,8 @@ final class FailedCalls {
             if (call.failure().filter(failure -> counts(call, failure)).isPresent())
                 failures.add(new Failure(call.invokedAt(), call.endedAt(), call.toString()));
         for (Event<Complaint> complaint : history.events(Complaint.class))
-            if (complaint.fact().kind() == Complaint.Kind.FAILED)
+            if (List.of(Complaint.Kind.FAILED, Complaint.Kind.FELL_BACK)
+                    .contains(complaint.fact().kind()))
                 failures.add(new Failure(
                         complaint.at(),
                         complaint.at(),

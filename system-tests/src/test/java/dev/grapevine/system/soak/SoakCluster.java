@@ -83,6 +83,7 @@ final class SoakCluster implements AutoCloseable {
         ca.create(Instant.now().plus(Duration.ofDays(365)));
         for (String name : names) issueCertificate(name);
         issueCertificate(OPERATOR);
+        Runtime.getRuntime().addShutdownHook(new Thread(this::close)); // Ctrl-C does not reach other sessions
     }
 
     void issueCertificate(String name) throws IOException, GeneralSecurityException {
@@ -174,6 +175,9 @@ final class SoakCluster implements AutoCloseable {
         for (String name : names) {
             if (members().contains(name)) recordStart(name);
             List<String> command = new ArrayList<>(network.on(host(name)));
+            // Linux shares the CPU among sessions, so a JVM that starts cannot starve the other hosts with its many
+            // threads.
+            command.add("setsid");
             command.addAll(command(name));
             ProcessBuilder builder = new ProcessBuilder(command)
                     .redirectError(ProcessBuilder.Redirect.appendTo(

@@ -93,7 +93,7 @@ final class SoakInvariants {
             double at = complaint.at();
             boolean isExplained = switch (complaint.fact().kind()) {
                 case WRONG -> false;
-                case STALE_SESSION -> true; // an invariant of its own
+                case STALE_SESSION, FELL_BACK -> true; // other invariants judge these
                 case FAILED -> history.had(at - SoakRun.RECOVERY, at);
                 case UNHEALTHY -> history.had(at - SoakRun.RECOVERY - SoakRun.ALARM, at);
                 case MEMBER_FAILED ->

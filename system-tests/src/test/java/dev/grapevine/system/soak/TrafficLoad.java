@@ -25,7 +25,6 @@ final class TrafficLoad {
 
     private final Grapevine node;
     private final Tasks tasks;
-    private final Coordination group;
     private final Topic<byte[]> topic;
     private final Map<Long, Long> lastByProcess = new HashMap<>();
     private long sent;
@@ -33,15 +32,18 @@ final class TrafficLoad {
     TrafficLoad(Tasks tasks) {
         this.tasks = tasks;
         node = tasks.instance.node();
-        group = Coordination.open(node, "traffic", tasks.instance.pod().ringOptions());
         topic = node.topic("traffic", Codec.BYTES, new TopicOptions(Guarantee.FIFO, Duration.ofMinutes(2)));
         topic.onMessage(this::check);
         topic.onLost(loss -> tasks.complain(Complaint.Kind.WRONG, "lost " + loss));
     }
 
-    /** Waits as the Spring starter does before it reports readiness, and like it goes on without the group. */
+    private Coordination group() {
+        return Coordination.open(node, "traffic", tasks.instance.pod().ringOptions());
+    }
+
+    /** Opens the group, and waits for it as the Spring starter does before it reports readiness. */
     void awaitGroup() {
-        group.available(Duration.ofSeconds(20)).exceptionally(missing -> null).join();
+        group().available(Duration.ofSeconds(20)).exceptionally(missing -> null).join();
     }
 
     void start() {
@@ -56,9 +58,10 @@ final class TrafficLoad {
 
     private void useOnce() {
         String name = UUID.randomUUID().toString();
-        RateLimiter limiter = group.rateLimiter("api", RateLimit.of(5, Duration.ofSeconds(1)));
-        if (limiter.tryAcquire(name).join().isFallback()) throw new IllegalStateException("the rate limiter fell back");
-        group.lock(name).acquire(Duration.ofSeconds(10)).join().close();
+        RateLimiter limiter = group().rateLimiter("api", RateLimit.of(5, Duration.ofSeconds(1)));
+        if (limiter.tryAcquire(name).join().isFallback() && tasks.instance.isAwake())
+            tasks.complain(Complaint.Kind.FELL_BACK, "the rate limiter fell back");
+        group().lock(name).acquire(Duration.ofSeconds(10)).join().close();
     }
 
     private void publish() {

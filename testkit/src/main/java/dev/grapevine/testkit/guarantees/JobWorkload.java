@@ -7,6 +7,7 @@ import dev.grapevine.coordination.Schedule;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
+import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Workload;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -59,7 +60,17 @@ final class JobWorkload implements Workload {
                 JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)).withTimeout(Duration.ofSeconds(TIMEOUT)),
                 7);
         schedule(instance, PAUSED, Schedule.fixedRate(period), JobOptions.DEFAULT, 0);
-        schedule(instance, NIGHTLY, Schedule.cron("0 0 29 2 *", ZoneOffset.UTC), JobOptions.DEFAULT, 30);
+        schedule(
+                instance,
+                NIGHTLY,
+                Schedule.cron("0 0 29 2 *", ZoneOffset.UTC),
+                JobOptions.DEFAULT,
+                isReal(instance) ? 0 : 30);
+    }
+
+    /** Among real processes health must recover soon, and it reports a run that was cut short until the next one. */
+    private static boolean isReal(Instance instance) {
+        return instance.history().setup().has(Setup.Option.REAL_PROCESSES);
     }
 
     private void schedule(Instance instance, String job, Schedule schedule, JobOptions options, double longestSeconds) {
@@ -118,7 +129,7 @@ final class JobWorkload implements Workload {
             nextTriggerAt = history.now() + instance.random().nextDouble(30, 300);
             instance.call(
                     new Trigger(), () -> GroupWorkload.group(instance).jobs().trigger(NIGHTLY));
-            if (instance.random().nextInt(4) == 0)
+            if (instance.random().nextInt(4) == 0 && !isReal(instance))
                 instance.after(
                         instance.random().nextDouble(15),
                         () -> instance.call(

@@ -59,7 +59,8 @@ final class RateLimitWorkload implements Workload {
     }
 
     private static boolean podsDiffer(Setup setup) {
-        return setup.random("two limits").nextInt(4) == 0;
+        return !setup.has(Setup.Option.REAL_PROCESSES)
+                && setup.random("two limits").nextInt(4) == 0;
     }
 
     private static void ask(Instance instance, String limiter, RateLimit limit) {
