@@ -353,6 +353,9 @@ public interface Grapevine extends AutoCloseable {
      * most {@link Builder#drainTimeout} and four seconds, plus up to a minute while {@link Ring#onRevoked} listeners are
      * running. What could not be handed over is logged. Events published earlier are still delivered. Concurrent callers block too.
      *
+     * <p>The nodes of a process share their threads. Closing the last one ends them all, and waits up to a second for those
+     * that are still running the application's code.
+     *
      * <p>When called from a ring listener or a {@link RpcMethod#requestOwner} handler, it returns immediately and the node
      * closes in the background, because the hand-off waits for that code.
      *

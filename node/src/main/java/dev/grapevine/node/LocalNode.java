@@ -74,6 +74,7 @@ import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.SharedThreads;
 import dev.grapevine.runtime.Spans;
 import dev.grapevine.settings.SeedParser;
 import dev.grapevine.settings.SettingTable;
@@ -108,6 +109,7 @@ final class LocalNode implements Grapevine {
     private final String name;
     private final NodeMachine machine; // read only on the event loop, or after it has stopped
     private final Driver driver;
+    private final boolean isSimulated;
     private final ListenerRegistry listeners;
     private final NodeResources resources;
     private final MemberList members;
@@ -145,6 +147,7 @@ final class LocalNode implements Grapevine {
         this.name = config.name;
         this.machine = machine;
         this.driver = driver;
+        isSimulated = binding.isSimulated();
         this.listeners = listeners;
         Logger log = binding.isSimulated() ? NOPLogger.NOP_LOGGER : LOG;
         BlockingCalls blocking = new BlockingCalls(name, driver, binding.isSimulated());
@@ -635,6 +638,7 @@ final class LocalNode implements Grapevine {
         resources.release();
         resources.disconnect();
         meters.close();
+        if (!isSimulated) SharedThreads.awaitEnd();
     }
 
     @Override

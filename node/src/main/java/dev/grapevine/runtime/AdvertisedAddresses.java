@@ -108,7 +108,8 @@ public final class AdvertisedAddresses {
 
     // A platform thread, since a DNS lookup would pin a virtual thread's carrier.
     private static Thread startThread(Runnable task) {
-        return Thread.ofPlatform().daemon().name("grapevine-address-watcher").start(task);
+        return SharedThreads.awaited(
+                Thread.ofPlatform().daemon().name("grapevine-address-watcher").start(task));
     }
 
     private Address provisional() {

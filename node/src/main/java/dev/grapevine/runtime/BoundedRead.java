@@ -3,7 +3,6 @@ package dev.grapevine.runtime;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -15,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BoundedRead<T> {
     private static final long TIMEOUT_SECONDS = 5;
-    private static final Executor READERS =
-            Executors.newCachedThreadPool(SharedThreads.of(Thread.ofPlatform().name("grapevine-tls-reload")));
 
     private final Executor executor;
     private final String source;
@@ -26,7 +23,7 @@ public final class BoundedRead<T> {
 
     /** @param isSimulated whether to read on the calling thread instead, without a limit */
     public BoundedRead(String source, boolean isSimulated, Callable<T> read) {
-        this.executor = isSimulated ? Runnable::run : READERS;
+        this.executor = isSimulated ? Runnable::run : WorkerPool.SHARED;
         this.source = source;
         this.read = read;
     }

@@ -96,11 +96,11 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
     }
 
     /**
-     * Starts a thread that reloads every second until {@link #close}, and calls both arguments.
+     * Starts a thread that reloads every second until {@link #close}, and calls both arguments. Returns that thread.
      *
      * @param beforeReload returns false to leave out this one
      */
-    public void watch(BooleanSupplier beforeReload, Consumer<Renewal> listener) {
+    public Thread watch(BooleanSupplier beforeReload, Consumer<Renewal> listener) {
         Thread thread = Thread.ofPlatform().daemon().name(name + "-tls").unstarted(() -> {
             while (true) {
                 LockSupport.parkNanos(INTERVAL.toNanos());
@@ -110,6 +110,7 @@ public final class CertificateReloader implements NodeHealth.Check, AutoCloseabl
         });
         watcher = thread;
         thread.start();
+        return thread;
     }
 
     /** Asks the provider once. Only for one thread at a time. */

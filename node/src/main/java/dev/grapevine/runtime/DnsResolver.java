@@ -49,7 +49,7 @@ final class DnsResolver {
                 5,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                Thread.ofPlatform().name(name + "-resolver-", 0).daemon(true).factory());
+                SharedThreads.of(Thread.ofPlatform().name(name + "-resolver-", 0)));
         this.threads.allowCoreThreadTimeOut(true);
     }
 

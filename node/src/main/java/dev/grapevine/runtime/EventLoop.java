@@ -114,7 +114,13 @@ public final class EventLoop implements AutoCloseable {
     public static EventLoop start(String name, Duration pause) throws IOException {
         if (pause.isNegative() || pause.isZero()) throw new IllegalArgumentException("pause must be positive");
         EventLoop loop = new EventLoop(name, pause);
-        loop.thread.start();
+        SharedThreads.onLoopStarted();
+        try {
+            loop.thread.start();
+        } catch (OutOfMemoryError e) { // the process's limit of threads
+            SharedThreads.onLoopEnded();
+            throw e;
+        }
         return loop;
     }
 
@@ -167,12 +173,14 @@ public final class EventLoop implements AutoCloseable {
         }
     }
 
-    /** Stops all machines and terminates the thread. */
+    /** Stops all machines and terminates the thread. The last event loop of a process takes the {@link SharedThreads} with it. */
     @Override
     public void close() {
         open = false;
         selector.wakeup();
-        if (!isLoopThread()) ended.join();
+        if (isLoopThread()) return;
+        ended.join();
+        SharedThreads.awaitEnd();
     }
 
     boolean isOpen() {
@@ -288,6 +296,7 @@ public final class EventLoop implements AutoCloseable {
         try {
             shutDown();
         } finally {
+            SharedThreads.onLoopEnded();
             ended.complete(null);
         }
     }

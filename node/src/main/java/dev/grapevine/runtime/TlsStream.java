@@ -6,10 +6,6 @@ import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.wire.ProcessSecret;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -27,7 +23,6 @@ final class TlsStream {
     private static final int HANDSHAKE_RECORD = 22; // RFC 8446, section 5.1
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final Executor HANDSHAKES = handshakeThreads();
 
     private static final class Buffers {
         final ByteBuffer decrypted = ByteBuffer.allocate(DriverSettings.MAX_READ_BYTES + MAX_RECORD_BYTES);
@@ -55,20 +50,6 @@ final class TlsStream {
         this.id = id;
         this.remote = remote;
         buffers = runner.loop.shared(Buffers.class, Buffers::new);
-    }
-
-    /** Half of the cores, so that a storm of handshakes leaves the others to the application. A connection queues one step at most. */
-    private static Executor handshakeThreads() {
-        int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-        var threads = new ThreadPoolExecutor(
-                count,
-                count,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                SharedThreads.of(Thread.ofPlatform().name("grapevine-tls-", 0)));
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
     }
 
     boolean isSecured() {
@@ -102,7 +83,7 @@ final class TlsStream {
         hasStarted = true;
         isBusy = true;
         connection.updateInterestOps();
-        HANDSHAKES.execute(() -> {
+        SharedThreads.handshakes().execute(() -> {
             if (!connection.isOpen()) return;
             TlsHandshake running = handshake == null ? new TlsHandshake(settings.newEngine(), isDialed()) : handshake;
             handshake = running;

@@ -15,12 +15,11 @@ import org.jspecify.annotations.Nullable;
  * stalled. So thousands of short tasks share a few threads, and each one that is stuck has its own. Thread-safe.
  */
 public final class WorkerPool implements Executor {
-    /** The pool of all nodes in this process. It has no threads after ten idle seconds. */
-    public static final Executor SHARED = new WorkerPool(
+    /** The pool of all nodes in this process. It has no threads after ten idle seconds, or after the last node. */
+    public static final WorkerPool SHARED = new WorkerPool(
             Runtime.getRuntime().availableProcessors(),
             SharedThreads.of(Thread.ofPlatform().name("grapevine-worker-", 0)));
 
-    private static final long KEEP_ALIVE_NANOS = 10_000_000_000L;
     // The queue has stalled if fewer than so many tasks have left it in this time.
     private static final int STALL_TASKS = 8;
     private static final long STALL_NANOS = 200_000;
@@ -32,6 +31,7 @@ public final class WorkerPool implements Executor {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Thread> idle = new ArrayDeque<>(); // a stack, so that surplus threads expire
     private volatile @Nullable Thread spare;
+    private volatile long keepAliveNanos = SharedThreads.KEEP_ALIVE_NANOS;
     private int joined; // workers that have begun since one last ran out of tasks
     private long taken;
     private boolean lacksThreads;
@@ -50,6 +50,12 @@ public final class WorkerPool implements Executor {
             woken = appointSpare();
         }
         LockSupport.unpark(woken);
+    }
+
+    /** Sets how long a worker waits for a task before it ends, also for those that are waiting. */
+    synchronized void setKeepAlive(long nanos) {
+        keepAliveNanos = nanos;
+        idle.forEach(LockSupport::unpark);
     }
 
     /** Returns the thread to unpark after releasing the lock, if any. */
@@ -131,10 +137,10 @@ public final class WorkerPool implements Executor {
     /** Waits until this idle worker is the spare. Returns false if it has expired instead. */
     private boolean awaitAppointment() {
         Thread self = Thread.currentThread();
-        long expiryNanos = System.nanoTime() + KEEP_ALIVE_NANOS;
+        long idleSinceNanos = System.nanoTime();
         AdaptiveYield.briefly(() -> self.equals(spare));
         while (!self.equals(spare)) {
-            long remainingNanos = expiryNanos - System.nanoTime();
+            long remainingNanos = idleSinceNanos + keepAliveNanos - System.nanoTime();
             if (remainingNanos <= 0) {
                 synchronized (this) {
                     return !idle.removeLastOccurrence(self);

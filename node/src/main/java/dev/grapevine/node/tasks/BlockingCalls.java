@@ -1,6 +1,7 @@
 package dev.grapevine.node.tasks;
 
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.SharedThreads;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,8 +17,8 @@ public record BlockingCalls(String node, Driver driver, boolean isSimulated) {
     /** Starts a task. */
     public Call spawn(String purpose, Runnable task) {
         if (!isSimulated) {
-            Thread thread =
-                    Thread.ofPlatform().daemon().name(node + "-" + purpose).start(task);
+            Thread thread = SharedThreads.awaited(
+                    Thread.ofPlatform().daemon().name(node + "-" + purpose).start(task));
             return thread::interrupt;
         }
         List<Thread> running = new ArrayList<>(1); // only during the task, since the thread goes on to other work

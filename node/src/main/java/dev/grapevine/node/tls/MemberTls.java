@@ -11,6 +11,7 @@ import dev.grapevine.node.tasks.PeriodicTask;
 import dev.grapevine.runtime.BoundedRead;
 import dev.grapevine.runtime.CertificateReloader;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.SharedThreads;
 import dev.grapevine.runtime.SimulatedCertificates;
 import dev.grapevine.runtime.StreamTls;
 import dev.grapevine.runtime.TlsCredentials;
@@ -122,7 +123,7 @@ public final class MemberTls implements StreamTls, NodeHealth.Check {
             identity = certificate.current().identity();
             machine.accept(new TlsCommand.Reauthenticate(renewal.mayTrustFewer()));
         };
-        if (simulated == null) certificate.watch(beforeReload, onRenewal);
+        if (simulated == null) SharedThreads.awaited(certificate.watch(beforeReload, onRenewal));
         else
             PeriodicTask.start(driver, driver.executor(), CertificateReloader.INTERVAL, () -> {
                 if (beforeReload.getAsBoolean()) certificate.reload(onRenewal);
