@@ -22,6 +22,8 @@ public record OverviewReport(
      *
      * @param why the evidence for its status, oldest first. In a list of all members it is empty for alive members and holds
      *     only the latest item for the others
+     * @param generation grows with each start of its process
      */
-    public record MemberInfo(String name, String status, String address, Map<String, String> tags, List<String> why) {}
+    public record MemberInfo(
+            String name, String status, String address, Map<String, String> tags, List<String> why, long generation) {}
 }

@@ -15,7 +15,7 @@ class ManagementCodecFuzzTest {
     private static final ManagementRequest.Overview REQUEST = new ManagementRequest.Overview("");
 
     static Stream<Arguments> seeds() {
-        var member = new OverviewReport.MemberInfo("b", "failed", "127.0.0.1:2", Map.of("k", "v"), List.of("why"));
+        var member = new OverviewReport.MemberInfo("b", "failed", "127.0.0.1:2", Map.of("k", "v"), List.of("why"), 1);
         var report = new OverviewReport("a", "127.0.0.1:1", "taken", 2, List.of(member), Map.of("x", 1L));
         return Stream.of(Arguments.of(ManagementCodec.encodeResponse(report)));
     }

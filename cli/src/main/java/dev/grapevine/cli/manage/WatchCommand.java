@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 /** {@code grapevine watch}. */
 @Command(
         name = "watch",
-        description = "Print each node that joins, leaves, fails or returns, as a running node sees it.",
+        description = "Print each node that joins, leaves, fails, returns or restarts, as a running node sees it.",
         footer = {"  grapevine watch --addr 10.0.0.5:7946", "  grapevine watch --addr 10.0.0.5:7946 --json"})
 public final class WatchCommand extends ManagementCommand {
     private static final int MAX_REPORTED_CHANGES = 1_000; // most recent changes kept for --report

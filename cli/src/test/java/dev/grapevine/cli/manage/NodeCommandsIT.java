@@ -5,8 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
+import dev.grapevine.inspect.node.MemberChange;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.OverviewReport;
 import dev.grapevine.membership.Profile;
 import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.ExtensionHost;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -108,6 +112,32 @@ class NodeCommandsIT {
             assertThat(watch.get()).isEqualTo(1);
             assertThat(out.toString()).contains("nothing listens at");
             assertThat(page).content().containsSubsequence("Events", ">alive<", ">left<");
+        }
+    }
+
+    private static OverviewReport overview(Grapevine node) {
+        return node.unwrap(ExtensionHost.class).management("test").ask(new ManagementRequest.Overview(""));
+    }
+
+    @Test
+    void watchSeesARestartBetweenTwoPolls() throws Exception {
+        try (Grapevine a = node("a").start()) {
+            Grapevine.Builder b = node("b").seeds(a.address().toString());
+            Grapevine first = b.start();
+            a.awaitMembers(2, TIMEOUT);
+            OverviewReport before = overview(a);
+            first.kill();
+            try (Grapevine second = b.bind(first.address().toString()).start()) {
+                long generation = second.member("b").orElseThrow().generation();
+                a.awaitMembers(
+                        members -> members.stream()
+                                .anyMatch(member -> member.name().equals("b") && member.generation() == generation),
+                        TIMEOUT);
+
+                assertThat(MemberChange.between(before, overview(a)))
+                        .extracting(change -> change.name() + " " + change.status())
+                        .containsExactly("b restarted");
+            }
         }
     }
 

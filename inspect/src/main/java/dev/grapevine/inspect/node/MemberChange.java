@@ -11,10 +11,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member that has joined, left, failed, returned or moved between two reports of a node.
+ * A member that has joined, left, failed, returned, restarted or moved between two reports of a node.
  *
  * @param before the earlier status; null for a new member
- * @param status the new status, or {@code reaped} if the node no longer lists the member
+ * @param status the new status; {@code restarted} if a new process is alive in place of the old one, or {@code reaped} if the node no longer lists the member
  */
 public record MemberChange(
         String time, String name, @Nullable String before, String status, String address, String why) {
@@ -26,14 +26,16 @@ public record MemberChange(
         List<MemberChange> changes = new ArrayList<>();
         for (MemberInfo member : current.members()) {
             MemberInfo old = remaining.remove(member.name());
+            boolean isNewProcess = old != null && old.generation() != member.generation();
             if (old == null
+                    || isNewProcess
                     || !old.status().equals(member.status())
                     || !old.address().equals(member.address()))
                 changes.add(new MemberChange(
                         time,
                         member.name(),
                         old == null ? null : old.status(),
-                        member.status(),
+                        isNewProcess && member.status().equals("alive") ? "restarted" : member.status(),
                         member.address(),
                         String.join("", member.why())));
         }

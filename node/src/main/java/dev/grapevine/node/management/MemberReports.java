@@ -149,7 +149,8 @@ record MemberReports(
                 evidence.stream()
                         .skip(allEvidence ? 0 : Math.max(0, evidence.size() - 1))
                         .map(Evidence::describe)
-                        .toList());
+                        .toList(),
+                member.generation());
     }
 
     static List<CheckInfo> describe(List<Service.Check> checks) {
