@@ -3,6 +3,7 @@ package dev.grapevine.ring;
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Invariant;
+import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Handoff.Progress;
@@ -12,6 +13,7 @@ import dev.grapevine.ring.RingMessage.Releasing;
 import dev.grapevine.ring.RingMessage.Report;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -34,6 +36,7 @@ final class LeaseHolder {
     private OwnerTable listedOwners = OwnerTable.EMPTY;
     private boolean areOwnersListed = true;
     private boolean hasFailedOwner;
+    private Map<String, Long> goneOwners = Map.of(); // since when each has been no live member
     private boolean hasDifferentArbiters;
     private long epochToEnd;
     private long lastSince;
@@ -108,12 +111,15 @@ final class LeaseHolder {
     private void refreshTable(RingContext context) {
         List<Participant> participants = new ArrayList<>(configuration.entries().size());
         List<RingMembers.Live> live = listed.live();
+        Map<String, Long> gone = new LinkedHashMap<>();
         int index = 0;
         for (Entry other : owners()) {
             while (index < live.size() && live.get(index).name().compareTo(other.name()) < 0) index++;
             Participant known = index < live.size() && live.get(index).name().equals(other.name())
                     ? live.get(index++).participant()
                     : null;
+            if (known == null && !(context.node().member(other.name()) instanceof Member member && member.isLive()))
+                gone.put(other.name(), goneOwners.getOrDefault(other.name(), context.nowNanos()));
             participants.add(
                     known != null && known.weight() == other.weight()
                             ? known
@@ -122,6 +128,7 @@ final class LeaseHolder {
                                     other.weight(),
                                     RingMembers.zone(context.node().member(other.name()))));
         }
+        goneOwners = gone;
         table = table.with(participants);
         hasFailedOwner = listed.failed().stream().anyMatch(name -> table.indexOf(name) >= 0);
     }
@@ -133,7 +140,13 @@ final class LeaseHolder {
         return listedOwners;
     }
 
-    boolean hasFailedOwner() {
+    /**
+     * Returns whether an owner has failed, or is gone without having given up its entry, as when the list of pods lacks it.
+     * After a graceful leave the member list may be ahead of the configuration, but only for a moment.
+     */
+    boolean hasFailedOwner(long nowNanos) {
+        for (long sinceNanos : goneOwners.values())
+            if (nowNanos - sinceNanos >= lease.time().overdueNanos()) return true;
         return hasFailedOwner;
     }
 

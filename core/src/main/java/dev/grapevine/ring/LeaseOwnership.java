@@ -298,7 +298,7 @@ final class LeaseOwnership implements OwnershipStrategy {
         }
         holder.advance(goal, context);
         boolean isOutside = goal.weight() != ABSENT && !holder.isLeased();
-        outages.update(holder.isLeased() ? holder.hasFailedOwner() : isOutside && configuration.epoch() > 0, now);
+        outages.update(holder.isLeased() ? holder.hasFailedOwner(now) : isOutside && configuration.epoch() > 0, now);
         participation = participation(now);
         Invariant.check(
                 participation instanceof TakingPart || holdings.slots().isEmpty(),

@@ -229,6 +229,26 @@ class FeatureHealthTest {
         assertReported(cluster, Kind.RING_DEGRADED, loop::close, "jobs");
     }
 
+    /** New voters evict nobody for a lease time, so a series of them keeps a dead owner in the ring. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
+    void aRemovedOwnerThatStaysWhileVotersAreReplacedAgainAndAgain(SimulatedCluster cluster) {
+        cluster.deploy(node -> node.ring("jobs", RingOptions.exclusive(3)));
+        cluster.runFor(ofSeconds(15));
+        cluster.crash(1);
+        cluster.after(ofSeconds(4), () -> cluster.node(0).forceLeave("node-1"));
+        for (int round = 0; round < 18; round++) {
+            cluster.add();
+            cluster.runFor(Duration.ofMillis(100));
+            cluster.node(2 + round).close();
+            cluster.runFor(Duration.ofMillis(800));
+        }
+
+        assertThat(cluster.node(0).member("node-1").orElseThrow().status().name())
+                .isEqualTo("LEFT");
+        assertThat(cluster.node(0).health().has(Kind.RING_DEGRADED)).isTrue();
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     void aSuggestedCommandNamesTheCluster(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).cluster("shop"));
