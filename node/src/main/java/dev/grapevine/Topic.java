@@ -62,8 +62,8 @@ public interface Topic<T> {
         record Range(String origin, long first, long last) implements Loss {}
 
         /**
-         * Any messages of any publisher, or none. Nobody knows which after an outage of about a day, or if no member remembers
-         * the topics of a lost batch.
+         * Any messages of any publisher, or none. Nobody knows which after an outage of about a day, if {@code topicBufferBytes} is
+         * too small to keep track of all publishers, or if no member remembers the topics of a lost batch.
          */
         record Unknown() implements Loss {}
     }

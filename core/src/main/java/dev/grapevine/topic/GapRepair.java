@@ -406,7 +406,7 @@ final class GapRepair {
         long sinceNanos = context.evictedBeforeNanos;
         if (ageMillis < Integer.MAX_VALUE) {
             sinceNanos = Math.max(sinceNanos, context.nowNanos - ageMillis * 1_000_000L);
-            outages.onPeerEvicted(sinceNanos);
+            outages.onEvicted(sinceNanos);
         }
         List<Integer> local = hashes(remote.size(), sinceNanos);
         List<PublisherLog> differing = new ArrayList<>();

@@ -3,13 +3,14 @@ package dev.grapevine.topic;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.topic.TopicContext.Task;
 import dev.grapevine.topic.TopicContext.Timer;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
  * Tracks outages: times when this node was suspended or partitioned from other members. Publishes {@link
- * TopicEvent.Missed} if an outage outlasted the history that peers keep.
+ * TopicEvent.Missed} if an outage outlasted the history that peers keep, which is shorter when they evict logs.
  */
 final class OutageTracker {
     // All indications of one outage appear within this time: twice membership's longest reconnect interval.
@@ -31,6 +32,10 @@ final class OutageTracker {
     private long outageStartNanos; // start of this node's last outage
     long outageEndNanos = NEVER; // end of this node's last outage
     private long lastMissedEventNanos = NEVER; // when Missed was last published
+    private long separatedNanos; // since when the members that have lately returned were unreachable
+    private long reunitedNanos = NEVER; // when the last of them returned
+    private long unreportedSinceNanos =
+            Long.MAX_VALUE; // from when evicted logs may have had messages that this node lacks
 
     OutageTracker(TopicContext context) {
         this.context = context;
@@ -68,11 +73,35 @@ final class OutageTracker {
                 && context.joinedNanos != Long.MAX_VALUE) reportMissed();
     }
 
-    /** Handles a peer that has evicted the publishers whose newest message is older than {@code nanos}. */
-    void onPeerEvicted(long nanos) {
-        if (context.nowNanos - outageEndNanos < SAME_OUTAGE_WINDOW_NANOS
-                && outageStartNanos < nanos
-                && context.joinedNanos < nanos) reportMissed();
+    /**
+     * Handles the eviction, by a peer or by this node, of the publishers whose newest message is older than {@code nanos}.
+     * Anti-entropy ends for them, so this node cannot find out any more what it has missed and not yet repaired.
+     */
+    void onEvicted(long nanos) {
+        if (nanos <= context.joinedNanos || nanos <= lastMissedEventNanos) return;
+        long nowNanos = context.nowNanos;
+        long sinceNanos = nowNanos - SAME_OUTAGE_WINDOW_NANOS; // no one notices a short outage
+        if (nowNanos - reunitedNanos < SAME_OUTAGE_WINDOW_NANOS)
+            sinceNanos = Math.min(sinceNanos, separatedNanos - SAME_OUTAGE_WINDOW_NANOS);
+        if (nowNanos - outageEndNanos < SAME_OUTAGE_WINDOW_NANOS && outageStartNanos < nanos)
+            sinceNanos = outageStartNanos;
+        if (nanos <= sinceNanos) return;
+        unreportedSinceNanos = Math.min(unreportedSinceNanos, Math.max(sinceNanos, context.joinedNanos));
+        context.setIfUnset(Task.REPORT_EVICTIONS, Math.max(nowNanos, lastMissedEventNanos + SAME_OUTAGE_WINDOW_NANOS));
+    }
+
+    /** Reports the evictions since the last report. Those in a series share one, since subscribers may reload all they have. */
+    void reportEvictions() {
+        lastMissedEventNanos = context.nowNanos;
+        context.publish(new TopicEvent.Missed(context.nowNanos - unreportedSinceNanos));
+        unreportedSinceNanos = Long.MAX_VALUE;
+    }
+
+    private void onReunited(long outageNanos) {
+        long sinceNanos = context.nowNanos - outageNanos;
+        boolean isSameOutage = context.nowNanos - reunitedNanos < SAME_OUTAGE_WINDOW_NANOS;
+        separatedNanos = isSameOutage ? Math.min(separatedNanos, sinceNanos) : sinceNanos;
+        reunitedNanos = context.nowNanos;
     }
 
     /** Reports an outage once, even if it is detected several times. */
@@ -105,6 +134,10 @@ final class OutageTracker {
             outageNanos = Math.min(
                     context.nowNanos - context.joinedNanos,
                     (context.node().epochMillis() - member.generation()) * 1_000_000);
+        // A process that has just started has no messages from before.
+        boolean ranAllAlong =
+                outage == null ? outageNanos >= SAME_OUTAGE_WINDOW_NANOS : outage.generation == member.generation();
+        if (ranAllAlong) onReunited(outageNanos);
         if (outageNanos < context.settings.antiEntropyWindowNanos()) return;
         if (!member.name().equals(lastReturned) && context.nowNanos - lastReturnedNanos < SAME_OUTAGE_WINDOW_NANOS)
             onOutage(outageNanos);

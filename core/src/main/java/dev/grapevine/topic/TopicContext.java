@@ -9,6 +9,7 @@ import dev.grapevine.internal.Timers;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.wire.Fields;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,6 +28,7 @@ final class TopicContext {
             5; // upper limit on the multiple of the delay that is added to a timeout
     // A choice: ample to read what the sockets have buffered. New messages look old meanwhile.
     private static final long RESUME_NANOS = 1_000_000_000L;
+    private static final int PROBES_KEPT = 16;
     static final int LOSS_CONFIRMATIONS = 3;
     // The shortest time between two sweeps, which is the shortest retention.
     static final long SWEEP_NANOS = 1_000_000_000L;
@@ -56,6 +58,7 @@ final class TopicContext {
         FLUSH_LAZY,
         FLUSH_INTERESTS,
         REPORT_TRANSIT,
+        REPORT_EVICTIONS,
         SWEEP,
         DRAIN,
         COMPARE,
@@ -255,6 +258,24 @@ final class TopicContext {
      */
     private long delayNanos;
 
+    /**
+     * The least delay to assume, by the 75th percentile of the latest probes. Acks alone teach a long round trip slowly, since
+     * those that come after a timeout do not count.
+     */
+    private long minDelayNanos;
+
+    private final long[] probedNanos = new long[PROBES_KEPT];
+    private long probes;
+
+    /** Adds the round trip of a probe of any member. */
+    void addRoundTrip(long nanos) {
+        probedNanos[(int) (probes++ % PROBES_KEPT)] = nanos;
+        long[] sorted = Arrays.copyOf(probedNanos, (int) Math.min(probes, PROBES_KEPT));
+        Arrays.sort(sorted);
+        int rank = 3 * sorted.length / 4; // rounded down, so that one slow probe never counts
+        minDelayNanos = rank == 0 ? 0 : Math.clamp(sorted[rank - 1] - settings.roundTripNanos(), 0, MAX_DELAY_NANOS);
+    }
+
     /** Adds a delay sample: the time to an ack, or the lateness of a timer. */
     void addDelaySample(long nanos) {
         long extraNanos = Math.clamp(nanos - settings.ackDelayNanos(), 0, MAX_DELAY_NANOS);
@@ -266,12 +287,12 @@ final class TopicContext {
 
     /** Returns {@code nanos} plus the current delay. */
     long withDelay(long nanos) {
-        return nanos + delayNanos;
+        return nanos + Math.max(delayNanos, minDelayNanos);
     }
 
     /** Returns a timeout of {@code nanos}, extended by a multiple of the current delay. */
     long adaptiveTimeout(long nanos) {
-        return nanos + delayNanos * Math.clamp(nanos / (2 * settings.ackDelayNanos()), 1, MAX_DELAY_MULTIPLE);
+        return nanos + withDelay(0) * Math.clamp(nanos / (2 * settings.ackDelayNanos()), 1, MAX_DELAY_MULTIPLE);
     }
 
     /** Returns an {@linkplain #adaptiveTimeout adaptive timeout} with backoff, up to 16 times its length. */

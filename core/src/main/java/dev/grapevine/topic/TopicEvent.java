@@ -73,7 +73,8 @@ public sealed interface TopicEvent extends Event {
     }
 
     /**
-     * This node was unreachable for so long that its peers no longer know which messages it missed.
+     * This node was unreachable for so long that its peers no longer know which messages it missed. Or there are so many
+     * publishers that nodes forget them before they have compared their messages.
      *
      * @param outageNanos the approximate length of the outage
      */

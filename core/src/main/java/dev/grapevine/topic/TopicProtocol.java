@@ -131,6 +131,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case Input.SendFailed(Address peer) -> sender.onSendFailed(peer);
             case Input.RttMeasured(Member member, long nanos) -> {
                 if (context.neighbors.contains(member.address())) context.peer(member.address()).rttNanos = nanos;
+                context.addRoundTrip(nanos);
                 outages.ackedNanos = context.nowNanos;
                 gapRepair.refreshDigest();
                 return; // this happens every second and needs no further work
@@ -139,6 +140,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         }
         tick();
         publishQueue.drain();
+        outages.onEvicted(context.evictedBeforeNanos);
 
         if (input instanceof Input.Tick) context.flush();
         gapRepair.digestUntilNanos = Long.MIN_VALUE;
@@ -310,6 +312,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case FLUSH_ACKS -> acks.flush();
             case FLUSH_LAZY -> sender.flushLazy();
             case REPORT_TRANSIT -> sender.reportTransit();
+            case REPORT_EVICTIONS -> outages.reportEvictions();
             case FLUSH_INTERESTS -> interests.flush();
             case SWEEP -> {
                 store.sweep();

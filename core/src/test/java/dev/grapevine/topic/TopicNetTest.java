@@ -643,9 +643,8 @@ class TopicNetTest {
         }
     }
 
-    @Test
-    @Tag("slow")
-    void evictingLogsCausesNoDuplicateDelivery() {
+    /** Returns four nodes that have room for 2,048 logs. */
+    private static ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> withFewLogs() {
         var small = new ProtocolNet<TopicMessage, TopicCommand, TopicProtocol>(
                 TopicMessage::decode,
                 (self, random) -> new TopicProtocol(
@@ -655,6 +654,52 @@ class TopicNetTest {
                 5);
         small.add(4);
         small.run(5 * SECOND);
+        return small;
+    }
+
+    /** Each message has its own retention, and so its own log. */
+    private static void openLogs(ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net, int first, int count) {
+        for (int i = first; i < first + count; i++) {
+            net.submit(i % 2, new TopicCommand.Publish("t", Guarantee.RELIABLE, 1_000 + i, new byte[3]));
+            net.run(MS / 2);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 300})
+    @Tag("nightly")
+    void whatANodeMissesInEvictedLogsIsReported(int furtherSecondsApart) {
+        var small = withFewLogs();
+        small.partition(0, 0, 1, 1);
+        openLogs(small, 0, 2_500);
+        small.run(furtherSecondsApart * SECOND);
+        small.heal();
+        small.run(120 * SECOND);
+
+        for (int node : List.of(2, 3))
+            assertThat(small.events().stream()
+                            .filter(published -> published.node() == node)
+                            .filter(published -> published.event() instanceof TopicEvent.Missed)
+                            .count())
+                    .isBetween(1L, 2L);
+    }
+
+    @Test
+    @Tag("nightly")
+    void evictingLogsThatAllHaveHadTheTimeToCompareIsNoLoss() {
+        var small = withFewLogs();
+        openLogs(small, 0, 2_000);
+        small.run(120 * SECOND);
+        openLogs(small, 2_000, 500);
+        small.run(120 * SECOND);
+
+        assertThat(small.events()).allMatch(published -> published.event() instanceof Delivered);
+    }
+
+    @Test
+    @Tag("slow")
+    void evictingLogsCausesNoDuplicateDelivery() {
+        var small = withFewLogs();
         int topics = 5_000; // each with its own retention, and so its own log
         for (int i = 0; i < topics; i++) {
             small.submit(i % 2, new TopicCommand.Publish("t" + i, Guarantee.RELIABLE, MINUTE_MILLIS + i, new byte[3]));
@@ -663,6 +708,7 @@ class TopicNetTest {
         small.run(120 * SECOND);
         assertThat(small.node(3).context.logs.size()).isLessThan(topics / 2);
         assertThat(small.events())
+                .filteredOn(published -> !(published.event() instanceof TopicEvent.Missed))
                 .hasSize(4 * topics)
                 .allSatisfy(published -> assertThat(published.event()).isInstanceOf(Delivered.class));
         long before = small.bytes();
