@@ -16,8 +16,9 @@ public interface Request<Q, R> {
     String sender();
 
     /**
-     * Returns what the certificate of the {@link #sender} says. It is empty without TLS, and if another member has relayed the
-     * request around a broken link, since that member could have forged it. Base authorization on this, not on the name.
+     * Returns what the certificate of the {@link #sender} says. It is empty without TLS. A request that another member has
+     * relayed around a broken link has it only if the two processes were connected directly before, and still have the keys
+     * from then, which last six to twelve hours. Base authorization on this, not on the name.
      */
     Optional<PeerIdentity> identity();
 

@@ -2,7 +2,7 @@ package dev.grapevine;
 
 /**
  * An RPC request failed; {@link #reason} says why. It was not handled after {@code NO_HANDLER}, {@code BUSY} and {@code
- * NOT_OWNER}, and was handled after {@code FAILED}. After {@code MEMBER_GONE}, {@code RESTARTED}, {@code TIMED_OUT} and {@code ABORTED} it
+ * NOT_OWNER}, and was handled after {@code FAILED}. After {@code MEMBER_GONE}, {@code RESTARTED}, {@code TIMED_OUT}, {@code ABORTED} and {@code REFUSED} it
  * may have been handled, so retry those only if the handler is idempotent.
  */
 public final class RpcException extends GrapevineException {
@@ -25,7 +25,12 @@ public final class RpcException extends GrapevineException {
         /** No response arrived in time. The member may have handled the request, or may still do so. */
         TIMED_OUT("did not respond in time"),
         /** This node was closed before a response arrived. The member may have handled the request. */
-        ABORTED("had not responded when this node was closed");
+        ABORTED("had not responded when this node was closed"),
+        /**
+         * The member and this node cannot connect, because one does not admit the other's certificate; the message says why.
+         * The member may have handled the request before that.
+         */
+        REFUSED("cannot be reached over TLS");
 
         private final String description;
 
@@ -57,11 +62,11 @@ public final class RpcException extends GrapevineException {
         return reason;
     }
 
-    /** Returns false for {@code NO_HANDLER}, {@code FAILED} and {@code ABORTED}, and true for the other reasons. */
+    /** Returns false for {@code NO_HANDLER}, {@code FAILED}, {@code ABORTED} and {@code REFUSED}, and true for the other reasons. */
     @Override
     public boolean isRetryable() {
         return switch (reason) {
-            case NO_HANDLER, FAILED, ABORTED -> false;
+            case NO_HANDLER, FAILED, ABORTED, REFUSED -> false;
             case BUSY, NOT_OWNER, MEMBER_GONE, RESTARTED, TIMED_OUT -> true;
         };
     }

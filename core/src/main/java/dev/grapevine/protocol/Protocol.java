@@ -44,6 +44,9 @@ public interface Protocol<M extends Encodable, C> {
          */
         record BeforeProbe<M, C>(Address peer) implements Input<M, C> {}
 
+        /** Nothing reaches this peer, because one of the two does not admit the other's certificate. Only RPC receives this. */
+        record Refused<M, C>(Address peer, String reason) implements Input<M, C> {}
+
         /** A member acked a direct probe after this round-trip time. Only topics and coordinates receive this. */
         record RttMeasured<M, C>(Member member, long roundTripNanos) implements Input<M, C> {}
 

@@ -120,7 +120,7 @@ public interface ProtocolContext {
         return false;
     }
 
-    /** Returns the certificate of the member that the message being handled has come from; null without TLS, or if it was relayed. */
+    /** Returns the certificate of the member that the message being handled has come from; null without TLS, or if it was relayed without proof. */
     default @Nullable PeerIdentity senderIdentity() {
         return null;
     }

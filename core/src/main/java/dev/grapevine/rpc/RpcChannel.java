@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * receiver drops duplicates, and reorders frames within the best-effort window.
  */
 final class RpcChannel {
-    /** A frame, and the certificate of the member that it has come from directly. */
+    /** A frame, and the certificate of the member that is proven to have sent it. */
     record Received(RpcMessage message, @Nullable PeerIdentity identity) {}
 
     /** A timer callback. It must reschedule or remove its own alarm. */

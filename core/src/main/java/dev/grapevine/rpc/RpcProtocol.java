@@ -38,7 +38,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /**
      * The result of a request.
      *
-     * @param payload the response, or the error message of a failed handler
+     * @param payload the response, or the error message of a failed handler or of a refusal
      */
     public record Result(RpcStatus status, byte[] payload) {}
 
@@ -108,6 +108,11 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                         remove(channel, RpcStatus.MEMBER_GONE, context, effects);
             }
             case Input.SendFailed(Address peer) -> onSendFailed(peer, context, effects);
+            case Input.Refused(Address peer, String reason) -> {
+                for (RpcChannel channel : channels.values())
+                    if (channel.address.equals(peer))
+                        failAll(channel, new Result(RpcStatus.REFUSED, reason.getBytes(UTF_8)), context, effects);
+            }
             default -> {}
         }
         for (TimerTask due; (due = timers.peekDue(context.nowNanos())) != null; ) due.run(context, effects);
@@ -202,11 +207,11 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         effects.add(new Effect.Complete<>(ended.command(), new Result(status, payload)));
     }
 
-    private void failAll(
-            RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+    private void failAll(RpcChannel channel, Result result, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         channel.dropExpired(true, context.nowNanos());
         for (Map.Entry<Long, OutgoingRequest> entry : List.copyOf(outgoing.entrySet()))
-            if (entry.getValue().member().equals(channel.peer)) complete(entry.getKey(), status, NO_BYTES, effects);
+            if (entry.getValue().member().equals(channel.peer))
+                complete(entry.getKey(), result.status(), result.payload(), effects);
     }
 
     // ---- incoming requests
@@ -315,7 +320,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     private void remove(
             RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
-        failAll(channel, status, context, effects);
+        failAll(channel, new Result(status, NO_BYTES), context, effects);
         if (status == RpcStatus.RESTARTED) CoverageProbe.RPC_PEER_RESTARTED.hit();
         channel.close();
         Invariant.check(queuedBytes.heldBy(channel.peer) == 0, "a closed channel holds no memory");
@@ -383,7 +388,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         } else if (member.generation() > channel.peerSession.generation()) {
             remove(channel, RpcStatus.RESTARTED, context, effects);
         } else if (!member.isLive()) {
-            failAll(channel, RpcStatus.MEMBER_GONE, context, effects);
+            failAll(channel, new Result(RpcStatus.MEMBER_GONE, NO_BYTES), context, effects);
         } else {
             channel.moveTo(member.address());
             channel.resume();

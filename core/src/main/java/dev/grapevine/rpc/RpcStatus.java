@@ -17,5 +17,7 @@ public enum RpcStatus {
     /** The member restarted. Its old process may have handled the request; the new one will not. */
     RESTARTED,
     /** No response arrived in time. The member may have handled the request, or may still do so. */
-    TIMED_OUT
+    TIMED_OUT,
+    /** One of the two does not admit the other's certificate; the payload says why. The member may have handled the request before. */
+    REFUSED
 }

@@ -42,6 +42,7 @@ import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.transport.TransportMode;
 import dev.grapevine.transport.engine.CheckPath;
 import dev.grapevine.transport.engine.Delivery;
+import dev.grapevine.transport.engine.PeerRefused;
 import dev.grapevine.transport.engine.Source;
 import dev.grapevine.transport.engine.TlsCommand;
 import dev.grapevine.transport.engine.TlsPeer;
@@ -399,6 +400,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public void onRefused(PeerRefused refused) {
+            protocols.onRefused(refused.address(), refused.message(), context);
+        }
+
+        @Override
         public void onMismatch(Address peer) {
             membership.onMismatch(peer, context.nowNanos);
         }
@@ -439,6 +445,11 @@ public final class NodeMachine implements Machine {
             Member proven = membership.provenRelay();
             if (proven != null && !relays.contains(proven.address())) relays.addFirst(proven.address());
             return relays;
+        }
+
+        @Override
+        public long roundTripNanos(Address address) {
+            return membership.roundTripNanos(address);
         }
 
         @Override

@@ -432,6 +432,11 @@ final class ProtocolDispatcher {
         for (Runner<?, ?> runner : runners) runner.dispatch(new Input.SendFailed<>(peer), node);
     }
 
+    void onRefused(Address peer, String reason, NodeContext node) {
+        for (Runner<?, ?> runner : runners)
+            if (runner.protocol instanceof RpcProtocol) runner.dispatch(new Input.Refused<>(peer, reason), node);
+    }
+
     void beforeProbe(Address peer, NodeContext node) {
         coordinates.dispatch(new Input.BeforeProbe<>(peer), node);
     }

@@ -407,6 +407,13 @@ public final class Membership {
         return hasPartialView() && memberAt(address) == null ? 0 : context.table.addresses.nameTagAt(address);
     }
 
+    /** Returns the smoothed round trip to the member at this address; until it has been probed, that of others. 0 if there is none. */
+    public long roundTripNanos(Address address) {
+        Member member = memberAt(address);
+        MemberState state = member == null ? null : context.table.state(member.name());
+        return state == null ? 0 : prober.roundTripNanos(state);
+    }
+
     /** Returns the live member that last relayed an ack where neither UDP nor TCP got through; null for none. */
     public @Nullable Member provenRelay() {
         return prober.provenRelay();

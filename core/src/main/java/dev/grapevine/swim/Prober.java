@@ -197,6 +197,10 @@ final class Prober {
         return member == null || member.zone().equals(context.self.member.zone()) ? ownZoneRtt : otherZonesRtt;
     }
 
+    long roundTripNanos(MemberState state) {
+        return state.rttMicros > 0 ? state.rttMicros * 1000L : rtt(state.member).smoothedNanos();
+    }
+
     private long timeout(MemberState state) {
         return context.health.scale(rtt(state.member)
                 .timeoutNanos(

@@ -18,6 +18,10 @@ final class RttEstimator {
         smoothedNanos += (nanos - smoothedNanos) / 8;
     }
 
+    long smoothedNanos() {
+        return smoothedNanos;
+    }
+
     /** Returns the probe timeout, clamped to the bounds; {@code memberNanos} is the member's own RTT, 0 if unknown. */
     long timeoutNanos(long memberNanos, long minNanos, long maxNanos) {
         if (smoothedNanos == 0) return maxNanos;

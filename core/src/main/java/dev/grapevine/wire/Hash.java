@@ -74,10 +74,16 @@ public final class Hash {
 
     /** Derives 32 bytes from a key: HMAC-SHA-256 (RFC 2104) of the eight bytes of {@code label}. */
     public static byte[] hmac(byte[] key, long label) {
+        return hmac(key, ByteBuffer.allocate(Long.BYTES).putLong(0, label));
+    }
+
+    /** Returns the HMAC-SHA-256 of the remaining bytes, and consumes them. */
+    public static byte[] hmac(byte[] key, ByteBuffer bytes) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
-            return mac.doFinal(ByteBuffer.allocate(Long.BYTES).putLong(label).array());
+            mac.update(bytes);
+            return mac.doFinal();
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every JDK has HMAC-SHA-256", e);
         }

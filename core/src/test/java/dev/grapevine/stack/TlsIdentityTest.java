@@ -21,6 +21,7 @@ import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import dev.grapevine.wire.ProcessSecret;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -122,6 +123,31 @@ class TlsIdentityTest {
         send(TransportMessages.forwardedOverTls(PEER, request("b", 2)));
         send(request("b", 1));
         assertThat(requests).extracting(RequestReceived::identity).containsExactly(CERTIFICATE, null);
+    }
+
+    @Test
+    void aRelayCanNeitherChangeNorRepeatWhatHasAnIdentity() {
+        send(TransportMessages.pairwiseKeysFrom(PEER));
+        byte[] genuine = TransportMessages.authenticated(1, request("b", 1));
+
+        send(TransportMessages.forwardedOverTls(PEER, genuine));
+        send(TransportMessages.forwardedOverTls(PEER, withBodyOf(genuine, request("b", 2))));
+        send(TransportMessages.forwardedOverTls(
+                PEER, withBodyOf(TransportMessages.authenticated(2, request("b", 1)), request("b", 3))));
+        send(TransportMessages.forwardedOverTls(PEER, TransportMessages.authenticated(1, request("b", 4))));
+        send(TransportMessages.forwardedOverTls(
+                Members.address(3), TransportMessages.authenticated(3, request("b", 5))));
+        send(TransportMessages.forwardedOverTls(PEER, TransportMessages.authenticated(4, request("b", 6))));
+
+        assertThat(requests)
+                .extracting(RequestReceived::identity)
+                .containsExactly(CERTIFICATE, null, null, null, null, CERTIFICATE);
+    }
+
+    private static byte[] withBodyOf(byte[] authenticated, TypedMessage message) {
+        byte[] changed = authenticated.clone();
+        message.encode(ByteBuffer.wrap(changed).position(changed.length - message.sizeBytes()));
+        return changed;
     }
 
     @Test

@@ -111,6 +111,8 @@ final class EventRouter implements MachineObserver {
             onJoinOrFailure.run();
         store.accept(event);
         health.onEvent(event);
+        if (event instanceof MemberChanged change && operations instanceof FailingOperations watched)
+            watched.onMemberChanged(change);
         if (logger != null) logger.onEvent(event);
         boolean isInternal =
                 event instanceof RequestReceived || event instanceof ManagementRequested || event instanceof RingEvent;

@@ -15,6 +15,7 @@ const MAX_NAMED = 8; // among many nodes, only so many names can be read
 
 /** What a reason says about the paths to the nodes that it names. A path with several is described by the first. */
 const PATH_FAULTS = {
+  KEY_MISMATCH: 'no encryption key in common',
   CERTIFICATE_INVALID: 'a certificate is refused',
   RELAYED: 'relayed through another node',
   NOTHING: 'neither UDP nor TCP works',

@@ -54,12 +54,13 @@ final class ChannelSender {
     private long progressNanos;
     private long retransmitNanos = Long.MAX_VALUE;
 
-    ChannelSender(int id, int segmentBytes, long ackTimeoutNanos, Consumer<Segment> out) {
+    /** @param roundTripNanos as measured before the channel has a sample of its own; 0 if it is not known */
+    ChannelSender(int id, int segmentBytes, long ackTimeoutNanos, long roundTripNanos, Consumer<Segment> out) {
         this.id = id;
         this.segmentBytes = segmentBytes;
         this.minTimeoutNanos = ackTimeoutNanos / 5;
         this.maxTimeoutNanos = 2 * ackTimeoutNanos;
-        this.rttNanos = ackTimeoutNanos / 4;
+        this.rttNanos = Math.max(ackTimeoutNanos / 4, roundTripNanos);
         this.out = out;
     }
 

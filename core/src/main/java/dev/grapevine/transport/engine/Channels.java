@@ -69,6 +69,7 @@ final class Channels {
                     context.newToken(),
                     segmentBytes(peer),
                     context.timeoutNanos,
+                    context.host.roundTripNanos(peer),
                     segment -> writer.add(peer, TransportMessage.TYPE, segment, true));
             senders.put(peer, sender);
         }

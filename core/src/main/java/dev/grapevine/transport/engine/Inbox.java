@@ -115,7 +115,7 @@ final class Inbox {
     }
 
     /** Handles a body that a relay has forwarded. */
-    void onForwarded(Forwarded forwarded, Arrival outer) {
+    void onForwarded(Forwarded forwarded, Arrival outer, PairwiseSessions pairwise) {
         Address origin = forwarded.origin();
         Protection protection = outer.protection.min(forwarded.protection());
         if (!context.accepts(protection)) {
@@ -125,7 +125,11 @@ final class Inbox {
         if (outer.route.isRelay() || !believes(origin, protection)) return;
         List<TypedMessage> messages = decode(ByteBuffer.wrap(forwarded.body()), origin);
         if (messages == null) return;
-        Source source = new Source(origin, origin, 0, outer.source.isTcp(), outer.source.isValidated(), null);
+        TlsPeer peer =
+                !messages.isEmpty() && messages.getFirst().message() instanceof TransportMessage.Authenticator proof
+                        ? pairwise.senderOf(proof, origin, forwarded.body())
+                        : null;
+        Source source = new Source(origin, origin, 0, outer.source.isTcp(), outer.source.isValidated(), peer);
         dispatch(messages, new Arrival(source, Route.via(outer.source.sender()), protection));
     }
 

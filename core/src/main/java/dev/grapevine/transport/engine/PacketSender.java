@@ -114,9 +114,13 @@ final class PacketSender {
     }
 
     void send(Address to, Route route, ByteBuffer body) {
+        if (route.isTcp() && !context.usesUdp() && context.settings.dialsTls()) pairwise.keepKeysForRelays(to);
         Address relay = route.relay();
         if (relay != null) {
-            sendOneHop(relay, new Forward(to, Encoded.copyOf(body).bytes()));
+            sendOneHop(
+                    relay,
+                    new Forward(
+                            to, pairwise.authenticated(to, Encoded.copyOf(body).bytes())));
         } else if (route.isUdp()) {
             sessionsFor(to).send(to, body, false);
         } else if (route.stream() == 0) {

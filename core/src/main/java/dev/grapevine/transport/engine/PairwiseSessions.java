@@ -2,14 +2,18 @@ package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
+import dev.grapevine.transport.engine.TransportMessage.Authenticator;
 import dev.grapevine.transport.engine.TransportMessage.KeyRequest;
 import dev.grapevine.transport.engine.TransportMessage.UdpKeys;
 import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import dev.grapevine.wire.ReplayWindow;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * reset in QUIC (RFC 9000, section 10.3), and the other asks for new keys.
  *
  * <p>Keys are replaced make-before-break: the old ones stay in use while the handshake for the new ones may still succeed.
+ *
+ * <p>The keys also authenticate what the two send each other through a relay, which does not have them.
  */
 final class PairwiseSessions implements Datagrams {
     /** Twice what both sides may request during one handshake, at one request per ack timeout. */
@@ -74,6 +80,8 @@ final class PairwiseSessions implements Datagrams {
     private final ReplayWindow replayWindow = new ReplayWindow();
     private final LinkedHashMap<Long, Session> byId = new LinkedHashMap<>(); // oldest first
     private final Map<Address, Session> sending = new HashMap<>(); // never iterated
+    // Unlike those for sending, these outlast a broken path, across which there can be no new keys. Never iterated.
+    private final Map<Address, Session> newest = new HashMap<>();
     private final LinkedHashMap<Address, Pending> pending = new LinkedHashMap<>(); // oldest first
     private int pendingBytes;
     private @Nullable Session receiving; // of the datagram being handled, like the next three
@@ -112,15 +120,20 @@ final class PairwiseSessions implements Datagrams {
     UdpKeys grant(Address peer, Stream stream) {
         long id = ByteBuffer.wrap(stream.drawKey()).getLong() >>> 16;
         UdpKeys keys = new UdpKeys(id, stream.drawKey(), stream.drawKey());
-        byId.putIfAbsent(id, new Session(keys, peer, stream, false));
+        if (!byId.containsKey(id)) add(new Session(keys, peer, stream, false));
         return keys;
     }
 
     void onKeys(UdpKeys keys, Address peer, Stream stream) {
         if (byId.containsKey(keys.session())) return;
         Session session = new Session(keys, peer, stream, true);
-        byId.put(session.id, session);
+        add(session);
         sendWith(session);
+    }
+
+    private void add(Session session) {
+        byId.put(session.id, session);
+        if (!context.isOtherThanMemberAt(session.address, session.peer)) newest.put(session.address, session);
     }
 
     private void sendWith(Session session) {
@@ -150,6 +163,7 @@ final class PairwiseSessions implements Datagrams {
 
     private void remove(Session session) {
         byId.remove(session.id);
+        newest.remove(session.address, session);
         sending.remove(session.address, session);
         replayWindow.remove(session.id);
         sending.remove(session.translated, session);
@@ -159,6 +173,52 @@ final class PairwiseSessions implements Datagrams {
     long keyedNanos(Address peer) {
         Session session = sending.get(peer);
         return session == null ? -1 : session.createdNanos;
+    }
+
+    // ---- relays
+
+    /** Asks for keys although this node has no UDP, since that is too late once the path needs a relay. */
+    void keepKeysForRelays(Address peer) {
+        Session session = newest.get(peer);
+        if ((session == null || isDueForReplacement(session)) && context.isLiveMember(peer)) requestKeys(peer);
+    }
+
+    /** Notes that the process at this address is a new one, which lacks the keys of the last. */
+    void onRestarted(Address peer) {
+        newest.remove(peer);
+    }
+
+    /** Returns a body for a relay, which begins with an {@link Authenticator} if there are keys for its receiver. */
+    byte[] authenticated(Address to, byte[] body) {
+        Session session = newest.get(context.advertisedAddress(to));
+        if (session == null) return body;
+        int counter = ++session.sent;
+        if (counter == Integer.MAX_VALUE) remove(session);
+        ByteBuffer both = ByteBuffer.allocate(Authenticator.BYTES + body.length);
+        new Authenticator(session.id, counter, tag(session.sendKey, counter, ByteBuffer.wrap(body)))
+                .typed()
+                .encode(both);
+        return both.put(body).array();
+    }
+
+    /** Returns who has sent a relayed body that begins with this authenticator; null if that proves nothing. */
+    @Nullable
+    TlsPeer senderOf(Authenticator proof, Address origin, byte[] body) {
+        Session session = byId.get(proof.session());
+        if (session == null
+                || body.length < Authenticator.BYTES
+                || !context.advertisedAddress(session.address).equals(context.advertisedAddress(origin))
+                || context.isOtherThanMemberAt(origin, session.peer)) return null;
+        ByteBuffer rest = ByteBuffer.wrap(body).position(Authenticator.BYTES);
+        return MessageDigest.isEqual(proof.tag(), tag(session.receiveKey, proof.counter(), rest))
+                        && replayWindow.isNew(session.id, proof.counter(), context.nowNanos)
+                ? session.peer
+                : null;
+    }
+
+    /** Each counter has a key of its own, so the key of the datagrams is used only to derive others. */
+    private static byte[] tag(SecretKey key, int counter, ByteBuffer body) {
+        return Arrays.copyOf(Hash.hmac(Hash.hmac(key.getEncoded(), counter), body), Authenticator.TAG_BYTES);
     }
 
     // ---- receiving
@@ -253,8 +313,11 @@ final class PairwiseSessions implements Datagrams {
             return;
         }
         transmit(session, context.socketAddress(to), body);
-        if (session.predatesCertificate || context.nowNanos - session.createdNanos >= lifetimeNanos / 2)
-            requestKeys(peer);
+        if (isDueForReplacement(session)) requestKeys(peer);
+    }
+
+    private boolean isDueForReplacement(Session session) {
+        return session.predatesCertificate || context.nowNanos - session.createdNanos >= lifetimeNanos / 2;
     }
 
     private Pending requestKeys(Address to) {

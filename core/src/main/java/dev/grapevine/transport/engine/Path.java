@@ -23,6 +23,9 @@ final class Path {
     int confirmedBytes;
     long usedNanos;
 
+    /** When any packet was last sent, which re-tests the path if that is due. */
+    long sentNanos;
+
     /** The check in progress. */
     @Nullable
     PathCheck check;

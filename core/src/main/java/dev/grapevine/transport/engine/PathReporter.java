@@ -69,6 +69,15 @@ final class PathReporter {
         return member == null ? address.toString() : member.name();
     }
 
+    /** Ends a report whose evidence is old. It takes one new failure to report the path again. */
+    void expire(Path path) {
+        path.preferredFailures = Math.min(path.preferredFailures, PREFERRED_FAILURES - 1);
+        path.tcpFailures = Math.min(path.tcpFailures, TCP_FAILURES - 1);
+        path.failedSearches = Math.min(path.failedSearches, FAILED_SEARCHES - 1);
+        path.retests = 0;
+        withdraw(path);
+    }
+
     /** Ends the report on a path about which nothing is known any more. */
     void withdraw(Path path) {
         PathStatus before = path.reported;

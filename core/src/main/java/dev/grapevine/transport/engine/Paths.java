@@ -10,11 +10,13 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.engine.TransportMessage.PathAck;
 import dev.grapevine.transport.engine.TransportMessage.PathProbe;
+import dev.grapevine.wire.Hash;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A packet on a path that was not confirmed recently, or not for its size, carries a probe. Without an ack the
  * <em>check</em> tries smaller sizes, TCP and relays, and sends the packet again on what answers. A path that is worse
- * than it could be is <em>re-tested</em> with backoff. Both happen only on use, so idle paths cost nothing.
+ * than it could be is <em>re-tested</em> with backoff. Both happen on use, so idle paths cost nothing, except for a few
+ * whose faults are reported.
  */
 final class Paths {
     private static final int CONFIRMATION_TIMEOUTS = 8; // how long an ack is evidence
@@ -43,6 +46,8 @@ final class Paths {
     private static final long SEARCH_INTERVAL_NANOS = 600_000_000_000L; // RFC 8899, PMTU_RAISE_TIMER
     private static final long SWEEP_INTERVAL_NANOS = 10_000_000_000L;
     private static final long IDLE_NANOS = 60_000_000_000L;
+    private static final int WATCHED_PATHS = 16; // per member; a third of the pool's connections
+    private static final long REPORT_LIFETIME_NANOS = 3 * SWEEP_INTERVAL_NANOS; // so health clears within a minute
 
     private record Timer(Path path, boolean isRetest) {}
 
@@ -84,6 +89,12 @@ final class Paths {
     int packetBytes(Address to) {
         Path path = paths.get(to);
         return path == null ? context.basePacketBytes() : path.packetBytes;
+    }
+
+    /** Returns whether a relay carries the messages to this address, and has not failed to. */
+    boolean isRelayed(Address to) {
+        Path path = paths.get(to);
+        return path != null && path.route.isRelay() && path.failedChecks == 0;
     }
 
     boolean hasTcpFailed(Address to) {
@@ -133,12 +144,16 @@ final class Paths {
 
     void afterSend(Address to) {
         Path path = paths.get(to);
-        if (path == null) return;
+        if (path != null) retestIfDue(path);
+    }
+
+    private void retestIfDue(Path path) {
+        path.sentNanos = context.nowNanos;
         if (isWorse(path) && context.nowNanos >= path.nextRetestNanos) retest(path);
         if (path.reported != null && path.reported.isMtuReduced() && context.nowNanos >= path.nextMtuRetestNanos) {
             // Searches need large messages, and the report must end without them too.
             path.nextMtuRetestNanos = context.nowNanos + context.jitteredNanos(MTU_RETEST_TIMEOUTS);
-            packetSender.probeUdp(to, path.token, context.settings.maxPacketBytes());
+            packetSender.probeUdp(path.peer, path.token, context.settings.maxPacketBytes());
         }
     }
 
@@ -473,6 +488,26 @@ final class Paths {
         return hasLearned ? IDLE_NANOS : SWEEP_INTERVAL_NANOS;
     }
 
+    /** A report needs fresh evidence. Where the traffic brings none, it gets a test of its own, or else it expires. */
+    private void renewReports() {
+        for (PathStatus report : reporter.degraded()) {
+            Path path = Objects.requireNonNull(paths.get(report.address()));
+            long idleNanos = context.nowNanos - path.sentNanos;
+            if (idleNanos < SWEEP_INTERVAL_NANOS) continue;
+            if (isWatched(path)) retestIfDue(path);
+            else if (idleNanos >= REPORT_LIFETIME_NANOS) reporter.expire(path);
+        }
+    }
+
+    /**
+     * Picks a fixed number of each member's paths, and the same ones at both ends. A firewall degrades all paths to a
+     * member, and tests from all others would overload it.
+     */
+    private boolean isWatched(Path path) {
+        long pair = Hash.mix((long) context.self.address().hashCode() + path.peer.hashCode()) >>> 32;
+        return pair * context.members >>> 32 < WATCHED_PATHS;
+    }
+
     /** Forgets unused paths, unless finding them again would take time. */
     private void sweep() {
         for (Path path : List.copyOf(paths.values())) {
@@ -482,6 +517,7 @@ final class Paths {
             if (isUnused && path.route.equals(preferred) && !path.hasTcpFailed()
                     || context.host.memberAt(path.peer) == null) remove(path.peer);
         }
+        renewReports();
         sweepNanos = paths.isEmpty() ? Long.MAX_VALUE : context.nowNanos + SWEEP_INTERVAL_NANOS;
     }
 }

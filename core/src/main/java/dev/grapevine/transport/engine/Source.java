@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param exchange the stream on which to {@linkplain Transport#reply reply}; 0 unless the message is part of an exchange
  * @param isTcp whether the last hop was TCP
  * @param isValidated false if {@code replyTo} may be spoofed
- * @param peer who sent it according to TLS; null without TLS, or if it was relayed
+ * @param peer who sent it according to TLS; null without TLS, or if it was relayed without proof
  */
 public record Source(
         Address sender,

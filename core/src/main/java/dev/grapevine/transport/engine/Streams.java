@@ -11,6 +11,7 @@ import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,7 @@ final class Streams {
     private final Set<Long> unauthenticated = new LinkedHashSet<>(); // oldest first
     private final List<Stream> finished = new ArrayList<>(); // to close after this input
     private final Set<Stream> untrimmed = new LinkedHashSet<>(); // they keep their buffers until the next tick
+    private final Queue<PeerRefused> refusals = new ArrayDeque<>(); // to tell the host after this input
     private long lastId;
     private int accepted;
 
@@ -96,12 +99,20 @@ final class Streams {
     /** Reports a refusal on both sides, and closes the stream. Returns false. */
     private boolean refuse(Stream stream, Refusal reason, boolean byPeer) {
         if (!byPeer) write(stream, reason.frame());
-        context.effects.add(
-                new Effect.Publish(new PeerRefused(stream.remote, !stream.isAccepted(), stream.peer, reason, byPeer)));
+        PeerRefused refused = new PeerRefused(stream.remote, !stream.isAccepted(), stream.peer, reason, byPeer);
+        context.effects.add(new Effect.Publish(refused));
+        // Whoever opens a connection may claim any name and address.
+        if (!stream.isAccepted() && stream.peer != null) refusals.add(refused);
         if (!stream.isAccepted()) context.host.onMismatch(stream.remote);
         stream.isRefused = true;
         finish(stream.id);
         return false;
+    }
+
+    /** Returns the next refusal of a certificate on a connection that this node has opened; null if there is none. */
+    @Nullable
+    PeerRefused pollRefusal() {
+        return refusals.poll();
     }
 
     /** Closes the streams of the TLS peers that are no longer admitted. */
@@ -198,11 +209,20 @@ final class Streams {
             return true;
         } catch (MalformedPacketException e) {
             context.onBadPacket(e.reason(), stream.remote);
+            if (!stream.isAccepted() && !stream.session.isReady() && isAboutKey(e.reason()))
+                context.effects.add(new Effect.Publish(new KeyMismatch(stream.remote)));
             // Tell a misconfigured client what this node expects.
             if (stream.isAccepted() && !stream.session.isReady() && e.reason() != Reason.TOO_LARGE)
                 write(stream, stream.session.serverHello());
             return false;
         }
+    }
+
+    /** The ids of two keys may be equal, so a hello can fail at its decryption too. */
+    private static boolean isAboutKey(Reason reason) {
+        return reason == Reason.UNKNOWN_KEY
+                || reason == Reason.DECRYPTION_FAILED
+                || reason == Reason.ENCRYPTION_MISMATCH;
     }
 
     private boolean onFrame(Stream stream, ByteBuffer frame) {

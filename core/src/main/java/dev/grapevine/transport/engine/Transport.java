@@ -110,6 +110,7 @@ public final class Transport {
     public void begin(long nowNanos, Effects effects, Member self, int members) {
         context.nowNanos = nowNanos;
         context.effects = effects;
+        context.members = members;
         boolean hasMoved = !self.address().equals(context.self.address());
         boolean hasNewAlternate = !Objects.equals(self.alternateAddress(), context.self.alternateAddress());
         context.self = self;
@@ -170,6 +171,8 @@ public final class Transport {
 
     /** Ends an input: reports failures to the host, and sends what is batched. */
     public void flush() {
+        for (PeerRefused refused; (refused = streams.pollRefusal()) != null; )
+            if (!paths.isRelayed(refused.address())) context.host.onRefused(refused);
         do {
             while (!failedPeers.isEmpty()) {
                 Address peer = failedPeers.iterator().next();
@@ -217,7 +220,7 @@ public final class Transport {
                         && inbox.believes(from.sender(), arrival.protection()))
                     packetSender.sendOneHop(to, new Forwarded(from.sender(), body, arrival.protection()));
             }
-            case Forwarded forwarded -> inbox.onForwarded(forwarded, arrival);
+            case Forwarded forwarded -> inbox.onForwarded(forwarded, arrival, pairwise);
             case Segment segment -> channels.onSegment(segment, arrival);
             case SegmentAck ack -> channels.onAck(from.sender(), ack);
             case TransportMessage.KeyRequest request -> {
@@ -229,15 +232,15 @@ public final class Transport {
                 Stream stream = tlsStream(arrival);
                 if (stream != null) pairwise.onKeys(keys, from.sender(), stream);
             }
-            case Sender sender -> {} // both concern the packet or connection, and the inbox has handled them
+            case Sender sender -> {} // these concern the packet or connection, and the inbox has handled them
             case StreamAck ack -> {}
+            case TransportMessage.Authenticator authenticator -> {}
         }
     }
 
     /** Returns the TLS stream of a key exchange; null if there is none, or it has had so many that they would displace others' sessions. */
     private @Nullable Stream tlsStream(Inbox.Arrival arrival) {
-        Stream stream =
-                arrival.source().peer() == null || !context.usesUdp() ? null : streams.get(arrival.route().stream());
+        Stream stream = arrival.source().peer() == null ? null : streams.get(arrival.route().stream());
         if (stream == null || ++stream.keyExchanges <= PairwiseSessions.MAX_PER_STREAM) return stream;
         streams.finish(stream.id);
         return null;
@@ -434,6 +437,7 @@ public final class Transport {
         paths.onMemberChanged(address);
         if (isSameProcess && member.status() != Status.FAILED) return;
         if (before != null) pool.onPeerEnded(address);
+        if (before != null && !isSameProcess) pairwise.onRestarted(address);
         if (before != null) pairwise.rekey(address);
         channels.close(address); // also for a new member: it would be the channel to the last one at that address
     }

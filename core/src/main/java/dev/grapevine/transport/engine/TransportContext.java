@@ -59,6 +59,7 @@ final class TransportContext {
     long nowNanos;
     Effects effects = new Effects();
     Member self;
+    int members; // that may send to this node
 
     TransportContext(Transport.Config config, Member self, TransportHost host) {
         this.settings = config.settings();
@@ -120,6 +121,7 @@ final class TransportContext {
                 - Sender.MAX_BYTES
                 - PathProbe.MAX_UNPADDED_BYTES
                 - Forward.MAX_HEADER_BYTES
+                - (settings.tls() == null ? 0 : TransportMessage.Authenticator.BYTES)
                 - (mayEncrypt ? 1 : 0); // Forwarded.protection
     }
 

@@ -26,6 +26,9 @@ public interface TransportHost {
     /** Reports that {@link Delivery#RELIABLE} messages to this peer may be lost. */
     default void onSendFailed(Address peer) {}
 
+    /** Reports that a peer and this node do not admit each other's certificates, and that no relay is in use between them. */
+    default void onRefused(PeerRefused refused) {}
+
     /** Reports that the peer's host has accepted the connection of an exchange. Its process has not replied yet. */
     default void onExchangeAccepted(Address peer, int id) {}
 
@@ -50,6 +53,11 @@ public interface TransportHost {
     /** Returns the addresses of up to {@code count} random live members. */
     default List<Address> sampleRelays(int count) {
         return List.of();
+    }
+
+    /** Returns the round trip to expect to this address, by the probes of the failure detector; 0 if there were none. */
+    default long roundTripNanos(Address address) {
+        return 0;
     }
 
     /** Returns whether silence is more likely due to overload than to a broken path. */

@@ -66,6 +66,16 @@ sealed interface TransportMessage extends Encodable {
     /** The AES-256 keys of a new UDP session, one per direction, and its id of 48 bits. */
     record UdpKeys(long session, byte[] requesterKey, byte[] responderKey) implements TransportMessage {}
 
+    /**
+     * Begins a relayed body, and proves with a pairwise key who has sent the rest of it.
+     *
+     * @param counter shared with the datagrams of the session
+     */
+    record Authenticator(long session, int counter, byte[] tag) implements TransportMessage {
+        static final int TAG_BYTES = 16;
+        static final int BYTES = 13 + TAG_BYTES; // with its type and length
+    }
+
     /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<TransportMessage> ALL = List.of(
@@ -78,7 +88,8 @@ sealed interface TransportMessage extends Encodable {
                 new Segment(0, 0, new byte[0]),
                 new SegmentAck(0, 0, 0),
                 new KeyRequest(),
-                new UdpKeys(0, new byte[KEY_BYTES], new byte[KEY_BYTES]));
+                new UdpKeys(0, new byte[KEY_BYTES], new byte[KEY_BYTES]),
+                new Authenticator(0, 0, new byte[Authenticator.TAG_BYTES]));
 
         private Examples() {}
     }
@@ -110,6 +121,8 @@ sealed interface TransportMessage extends Encodable {
             case KeyRequest request -> request;
             case UdpKeys(long session, byte[] requesterKey, byte[] responderKey) ->
                 new UdpKeys(f.u48(session), f.raw(requesterKey, KEY_BYTES), f.raw(responderKey, KEY_BYTES));
+            case Authenticator(long session, int counter, byte[] tag) ->
+                new Authenticator(f.u48(session), f.i32(counter), f.raw(tag, Authenticator.TAG_BYTES));
         };
     }
 

@@ -21,7 +21,7 @@ class ChannelTest {
     private static final int SEGMENT_BYTES = 16;
 
     private final List<Segment> sent = new ArrayList<>();
-    private final ChannelSender sender = new ChannelSender(1, SEGMENT_BYTES, TIMEOUT, sent::add);
+    private final ChannelSender sender = new ChannelSender(1, SEGMENT_BYTES, TIMEOUT, 0, sent::add);
     private final ChannelReceiver receiver = new ChannelReceiver(1);
 
     private static Encodable message(int bytes) {

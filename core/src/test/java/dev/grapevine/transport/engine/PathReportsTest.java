@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a node says about its paths is true of the process that is at the other end now. */
 @Tag("mutation")
@@ -40,6 +42,52 @@ class PathReportsTest {
         net.run(10 * SECOND);
         assertThat(a.transport.usesTcp(b.address())).isTrue();
         assertThat(a.transport.degradedPaths()).extracting(PathStatus::udp).containsExactly(Reachability.BLOCKED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, true", "true, true"})
+    void theReportOnAnIdlePathLastsAsLongAsItsFault(boolean losesUdp, boolean losesTcp) {
+        net.add(); // a relay
+        a.losesUdpTo = to -> losesUdp && to.equals(b);
+        a.losesTcpTo = to -> losesTcp && to.equals(b);
+        for (int second = 0; second < 20; second++) {
+            a.send(b, 10, second % 2 == 0 ? BEST_EFFORT : Delivery.RELIABLE);
+            net.run(SECOND);
+        }
+        for (int second = 0; second < 120; second++) {
+            assertThat(a.transport.degradedPaths()).hasSize(1);
+            net.run(SECOND);
+        }
+
+        a.losesUdpTo = a.losesTcpTo = to -> false;
+        net.run(20 * SECOND);
+
+        assertThat(a.transport.degradedPaths()).isEmpty();
+    }
+
+    @Test
+    void ofManyIdlePathsOnlyAFewAreTestedAndTheOtherReportsExpire() {
+        List<Node> peers = new ArrayList<>();
+        for (int i = 0; i < 45; i++) peers.add(net.add());
+        a.losesUdpTo = to -> true;
+        for (int round = 0; round < 4; round++) {
+            for (Node peer : peers) a.send(peer, 10, BEST_EFFORT);
+            net.run(5 * SECOND);
+        }
+        assertThat(a.transport.degradedPaths()).hasSize(45);
+
+        net.run(50 * SECOND);
+        assertThat(a.transport.degradedPaths()).hasSizeBetween(10, 22);
+
+        for (int round = 0; round < 3; round++) {
+            for (Node peer : peers) a.send(peer, 10, BEST_EFFORT);
+            net.run(5 * SECOND);
+        }
+        assertThat(a.transport.degradedPaths()).as("a use brings new evidence").hasSize(45);
+
+        a.losesUdpTo = to -> false;
+        net.run(50 * SECOND);
+        assertThat(a.transport.degradedPaths()).isEmpty();
     }
 
     @Test

@@ -8,6 +8,8 @@ import dev.grapevine.RejectedException;
 import dev.grapevine.RpcException;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.RejectionReason;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.rpc.RpcCommand;
@@ -17,6 +19,7 @@ import dev.grapevine.stack.ReadBarrier;
 import dev.grapevine.stack.SyncCommand;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.topic.TopicCommand;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -41,15 +44,22 @@ public final class FailingOperations implements NodeHealth.Check {
         public static final Operation PUBLISH = new Operation(Kind.TOPIC_STALLED, "publish", "");
     }
 
-    /** @param excess by how many the failures outnumber the successes */
-    private record Streak(long firstNanos, long lastNanos, int excess, String error) {
+    /**
+     * @param excess by how many the failures outnumber the successes
+     * @param isPeerGone whether the process that is to blame for the last failure has ended, or seems to have
+     */
+    private record Streak(long firstNanos, long lastNanos, int excess, String error, boolean isPeerGone) {
         Streak plus(Streak next) {
-            return new Streak(firstNanos, next.lastNanos, Math.min(excess + 1, MAX_EXCESS), next.error);
+            return new Streak(firstNanos, next.lastNanos, Math.min(excess + 1, MAX_EXCESS), next.error, false);
         }
 
         @Nullable
         Streak afterSuccess() {
-            return excess == 1 ? null : new Streak(firstNanos, lastNanos, excess - 1, error);
+            return excess == 1 ? null : new Streak(firstNanos, lastNanos, excess - 1, error, isPeerGone);
+        }
+
+        Streak withPeerGone() {
+            return new Streak(firstNanos, lastNanos, excess, error, true);
         }
     }
 
@@ -71,6 +81,15 @@ public final class FailingOperations implements NodeHealth.Check {
             if (command instanceof RpcCommand.Request request) streaks.remove(routing(request.handler()));
             if (command instanceof SyncCommand.Await) streaks.remove(operationOf(command)); // it is needed only once
         }
+    }
+
+    /** Stops blaming a process that has ended. A member that only seemed to is reported again at the next failure. */
+    public void onMemberChanged(MemberChanged change) {
+        Member member = change.member();
+        boolean hasRestarted = change.before() instanceof Member before && before.generation() != member.generation();
+        if (hasRestarted || !member.isLive())
+            streaks.replaceAll(
+                    (operation, streak) -> operation.peer.equals(member.name()) ? streak.withPeerGone() : streak);
     }
 
     /** Notes that a request has found no owner in all its attempts. */
@@ -108,7 +127,7 @@ public final class FailingOperations implements NodeHealth.Check {
 
     private void onFailure(Operation operation, String error, long startNanos) {
         if (streaks.size() < MAX_STREAKS || streaks.containsKey(operation))
-            streaks.merge(operation, new Streak(startNanos, machineNanos.getAsLong(), 1, error), Streak::plus);
+            streaks.merge(operation, new Streak(startNanos, machineNanos.getAsLong(), 1, error, false), Streak::plus);
     }
 
     private static Operation operationOf(Command command) {
@@ -135,7 +154,7 @@ public final class FailingOperations implements NodeHealth.Check {
     /** Returns null for a success, and for what the caller or its handler is to blame for. */
     private static @Nullable String errorOf(Command command, Object outcome) {
         if (outcome instanceof RpcProtocol.Result result && command instanceof RpcCommand.Request request)
-            return errorOf(request, result.status());
+            return errorOf(request, result);
         if (outcome instanceof TimedOut(String reason, List<String> missing))
             return reason + (missing.isEmpty() ? "" : " (missing: " + HealthReasons.names(missing) + ")");
         return outcome instanceof RejectedException rejected
@@ -145,8 +164,9 @@ public final class FailingOperations implements NodeHealth.Check {
                 : null;
     }
 
-    private static @Nullable String errorOf(RpcCommand.Request request, RpcStatus status) {
-        return switch (status) {
+    private static @Nullable String errorOf(RpcCommand.Request request, RpcProtocol.Result result) {
+        return switch (result.status()) {
+            case REFUSED -> new String(result.payload(), StandardCharsets.UTF_8);
             case OK, FAILED, NOT_OWNER, MEMBER_GONE, RESTARTED -> null;
             case TIMED_OUT -> "it does not respond in time: take a thread dump there, and check the network";
             case BUSY -> "its handler is overloaded or stuck: take a thread dump there, or add replicas";
@@ -171,7 +191,8 @@ public final class FailingOperations implements NodeHealth.Check {
     public List<Reason> reasons() {
         List<Reason> reasons = new ArrayList<>();
         streaks.forEach((operation, streak) -> {
-            if (!isOlder(streak, HealthMonitor.RECENT_SECONDS)
+            if (!streak.isPeerGone
+                    && !isOlder(streak, HealthMonitor.RECENT_SECONDS)
                     && streak.lastNanos - streak.firstNanos >= TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS))
                 reasons.add(new Reason(
                         operation.kind,

@@ -16,6 +16,7 @@ import dev.grapevine.swim.ProbeTotals;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.transport.PathChanged;
 import dev.grapevine.transport.PathStatus;
+import dev.grapevine.transport.engine.KeyMismatch;
 import dev.grapevine.transport.engine.PeerRefused;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class MachineHealth {
     private static final long REFUSAL_NANOS = 60_000_000_000L; // the time within which a report must end
 
-    private record Refused(String message, long untilNanos) {}
+    private record Refused(NodeHealth.Kind kind, String message, long untilNanos) {}
 
     /** A member list without a quorum. It changes with every failure, so only a reader puts it into words. */
     private static final class Minority {
@@ -80,7 +81,7 @@ public final class MachineHealth {
     private volatile @Nullable Member conflicting;
     private volatile @Nullable Reason disconnected;
     private volatile List<PathStatus> blockedPaths = List.of();
-    private volatile @Nullable Reason refusedPaths;
+    private volatile List<Reason> refusedPaths = List.of();
 
     /** @param unresolvedName supplies the advertised name while it has no address; thread-safe */
     public MachineHealth(NodeMachine machine, Supplier<@Nullable String> unresolvedName) {
@@ -101,11 +102,16 @@ public final class MachineHealth {
             case MembershipEvent.Isolated isolated -> isSilent = true;
             case MembershipEvent.Rejoined rejoined -> isSilent = false;
             case MembershipEvent.MemberChanged change -> {
-                havePathsChanged |= !blockedPaths.isEmpty() || refusedPaths != null;
+                havePathsChanged |= !blockedPaths.isEmpty() || !refusedPaths.isEmpty();
                 if (change.member().status() == Status.ALIVE) refusal = "";
             }
-            case PeerRefused refused when refused.isDialed() -> onRefused(refused.address(), refused.message());
-            case RuntimeEvent.TlsFailed failed when failed.isDialed() -> onRefused(failed.peer(), failed.message());
+            case PeerRefused refused
+            when refused.isDialed() ->
+                onRefused(refused.address(), NodeHealth.Kind.CERTIFICATE_INVALID, refused.message());
+            case RuntimeEvent.TlsFailed failed
+            when failed.isDialed() -> onRefused(failed.peer(), NodeHealth.Kind.CERTIFICATE_INVALID, failed.message());
+            case KeyMismatch mismatch ->
+                onRefused(mismatch.address(), NodeHealth.Kind.KEY_MISMATCH, mismatch.message());
             case StateEvent.Diverged diverged -> losses.add(HealthReasons.diverged(diverged));
             // A gap in what a node replays from before it joined is no fault.
             case TopicEvent.Lost lost
@@ -117,7 +123,7 @@ public final class MachineHealth {
             when machine.topics().hadJoined(lost.publishedNanos()) ->
                 losses.add(HealthReasons.lost(
                         List.of(), "messages from " + lost.publisher().origin()));
-            case TopicEvent.Missed missed -> losses.add(HealthReasons.lost(List.of(), "any messages of its outage"));
+            case TopicEvent.Missed missed -> losses.add(HealthReasons.MISSED);
             case TopicEvent.CutOff cutOff -> losses.add(HealthReasons.cutOff(cutOff.member()));
             case RuntimeEvent.MachineError(Throwable cause) -> losses.add(HealthReasons.internalError(cause));
             case PathChanged change -> havePathsChanged = true;
@@ -125,34 +131,30 @@ public final class MachineHealth {
         }
     }
 
-    private void onRefused(Address peer, String message) {
+    private void onRefused(Address peer, NodeHealth.Kind kind, String message) {
         refusal = message;
         havePathsChanged = true;
-        refusals.putLast(peer, new Refused(message, machine.nowNanos() + REFUSAL_NANOS));
+        refusals.putLast(peer, new Refused(kind, message, machine.nowNanos() + REFUSAL_NANOS));
     }
 
     /** A path on which the handshake is refused looks blocked, but opening a port would not help. */
     private void updatePaths() {
         while (!refusals.isEmpty() && refusals.firstEntry().getValue().untilNanos < machine.nowNanos()) {
             refusals.pollFirstEntry();
+            if (refusals.isEmpty() && disconnected == null) refusal = ""; // it would not explain a later isolation
             havePathsChanged = true;
         }
         if (!havePathsChanged) return;
         havePathsChanged = false;
         List<PathStatus> blocked = new ArrayList<>();
-        SortedMap<String, String> refusedByMember = new TreeMap<>();
+        SortedMap<String, Reason> refused = new TreeMap<>();
         for (PathStatus path : machine.transport().degradedPaths()) {
             Refused last = refusals.get(path.address());
             if (last == null) blocked.add(path);
-            else refusedByMember.put(path.member(), last.message);
+            else refused.put(path.member(), new Reason(last.kind, List.of(path.member()), last.message));
         }
         blockedPaths = List.copyOf(blocked);
-        refusedPaths = refusedByMember.isEmpty()
-                ? null
-                : new Reason(
-                        NodeHealth.Kind.CERTIFICATE_INVALID,
-                        List.copyOf(refusedByMember.keySet()),
-                        refusedByMember.firstEntry().getValue());
+        refusedPaths = List.copyOf(refused.values());
     }
 
     /** Called on the event loop after every input. */
@@ -249,7 +251,7 @@ public final class MachineHealth {
         if (name != null) reasons.add(HealthReasons.unresolved(name));
         List<PathStatus> paths = blockedPaths;
         if (!paths.isEmpty()) reasons.addAll(HealthReasons.of(paths));
-        if (refusedPaths instanceof Reason certificate) reasons.add(certificate);
+        reasons.addAll(refusedPaths);
         return reasons;
     }
 }

@@ -25,6 +25,7 @@ import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.TransportMode;
+import dev.grapevine.transport.engine.KeyMismatch;
 import dev.grapevine.transport.engine.PacketsRejected;
 import dev.grapevine.transport.engine.PeerRefused;
 import dev.grapevine.transport.engine.TransportSettings;
@@ -172,6 +173,7 @@ public final class EventLogger {
                                 + " (GC, host suspension or CPU starvation)");
             case PacketsRejected rejected -> write(Level.WARN, message(rejected));
             case PeerRefused refused -> warnOnce(refused.message());
+            case KeyMismatch mismatch -> warnOnce(mismatch.message());
             case RuntimeEvent.TlsFailed failed -> warnOnce(failed.message());
             case TopicEvent.Lost lost ->
                 write(
@@ -209,8 +211,8 @@ public final class EventLogger {
             case TopicEvent.Missed missed ->
                 write(
                         Level.WARN,
-                        "this node was disconnected for " + seconds(missed.outageNanos())
-                                + " and may have missed topic messages that are no longer tracked");
+                        "this node may have missed topic messages of the last " + seconds(missed.outageNanos())
+                                + " that are no longer tracked: it was disconnected for too long, or topicBufferBytes is too small for so many publishers");
             default -> {}
         }
     }

@@ -9,6 +9,7 @@ import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcProtocol;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.wire.MalformedPacketException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
@@ -118,6 +119,7 @@ record PeerClient(MemberList memberList, Driver driver, Function<PeerRequest<?>,
         return switch (result.status()) {
             case OK -> ManagementCodec.decodeResponse(request, result.payload());
             case NO_HANDLER -> throw ManagementCodec.tooOld();
+            case REFUSED -> throw ManagementException.refused(new String(result.payload(), StandardCharsets.UTF_8));
             default -> throw ManagementException.refused("did not respond");
         };
     }

@@ -139,7 +139,7 @@ final class OwnerRequests {
                 // A new process of the member may not have opened the ring yet.
                 case NO_HANDLER -> retryOrFail(failure, !takesPart(member));
                 case BUSY -> retryOrFail(failure, false);
-                case MEMBER_GONE, RESTARTED -> {
+                case MEMBER_GONE, RESTARTED, REFUSED -> {
                     uncertain = failure;
                     yield retryOrFail(failure, true);
                 }

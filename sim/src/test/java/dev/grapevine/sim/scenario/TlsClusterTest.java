@@ -20,6 +20,7 @@ import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
@@ -39,6 +40,7 @@ import dev.grapevine.transport.engine.TransportSettings;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.ProcessSecret;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -250,6 +252,59 @@ class TlsClusterTest {
         run(15);
         assertThat(liveMembers().subList(0, 4)).containsOnly(4);
         assertThat(events).anyMatch(event -> event instanceof PeerRefused refused && refused.byPeer());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"AUTO, 0", "AUTO, 1", "TCP, 0", "TCP, 1"})
+    void requestsToAndFromADeniedMemberFailAtOnceWithTheReason(TransportMode transport, int denied) {
+        mode = transport;
+        cluster(3);
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        List<CommandResult> requests = new ArrayList<>(List.of(request(0, 60)));
+        run(1);
+        for (int i : List.of(1 - denied, 2))
+            sim.command(
+                    host(i),
+                    new TlsCommand.SetAdmission(
+                            BY_NAME.denying(List.of(host(denied).address().host()))));
+
+        // The others soon declare a denied member failed, whereas it cannot tell that of them.
+        for (int bytes : denied == 0 ? List.of(0, 100_000, 0, 0, 0) : List.of(0, 100_000)) {
+            requests.add(request(bytes, 60));
+            sim.runFor(Duration.ofMillis(600));
+            assertThat(requests).allMatch(CommandResult::isDone).allSatisfy(request -> {
+                RpcProtocol.Result result = (RpcProtocol.Result) request.result();
+                assertThat(result.status()).isEqualTo(RpcStatus.REFUSED);
+                assertThat(new String(result.payload(), StandardCharsets.UTF_8)).contains("denylist");
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void relayedRequestsHaveTheIdentityOfACallerThatWasOnceReachedDirectly(TransportMode transport) {
+        mode = transport;
+        cluster(3);
+        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
+        disconnect(0, 1);
+        run(60);
+
+        for (int bytes : List.of(0, 900, 1_000, 100_000)) request(bytes, 10);
+        run(10);
+
+        assertThat(events)
+                .anyMatch(event ->
+                        event instanceof PathChanged change && change.status().relay() != null);
+        assertThat(receivedRequests())
+                .hasSize(4)
+                .allSatisfy(request -> assertThat(request.identity())
+                        .extracting(PeerIdentity::alternativeNames)
+                        .isEqualTo(List.of(host(0).address().host())));
+    }
+
+    private void disconnect(int one, int other) {
+        sim.network().link(host(one), host(other), Link.LAN.loss(1));
+        sim.network().link(host(other), host(one), Link.LAN.loss(1));
     }
 
     @Test

@@ -49,6 +49,10 @@ final class HealthInvariants {
             Kind.RPC_FAILING,
             Kind.OPERATION_FAILING);
 
+    /** The faults of a network that never end. */
+    private static final List<Option> DEFECTS = List.of(
+            Option.UDP_DROPPED, Option.TCP_DROPPED, Option.TCP_REJECTED, Option.SMALL_MTU, Option.DISCONNECTED_PAIR);
+
     static final List<Invariant> ALL = List.of(
             Timed.invariant("failures-are-reported", HealthInvariants::failuresAreReported),
             new Invariant("health-is-true", HealthInvariants::healthIsTrue),
@@ -178,6 +182,7 @@ final class HealthInvariants {
         List<Instance> peers = history.running().stream()
                 .filter(peer -> peer != report.instance())
                 .toList();
+        if (reason.kind() == Kind.RPC_FAILING && reason.affected().contains("echo")) return false; // it needs no ring
         // Whether the ring may have stopped is for every-key-owned to judge.
         if (WITHOUT_RING.contains(reason.kind()) && mayHaveStopped(history, report.at() - History.SETTLING))
             return true;
@@ -227,9 +232,14 @@ final class HealthInvariants {
             Instance instance = alarms.instance();
             double at = alarms.at();
             List<Kind> kinds = alarms.fact().kinds().stream()
-                    .filter(kind -> kind.feature() != Feature.NETWORK)
+                    .filter(kind -> kind.feature() != Feature.NETWORK
+                            || DEFECTS.stream().noneMatch(history.setup()::has))
                     .filter(kind -> kind != Kind.DEFINITIONS_DIFFER || !RateLimitWorkload.mayDiffer(history, at))
                     .filter(kind -> kind != Kind.JOB_FAILING || !isCostOfStop(alarms.fact()))
+                    // A few large values take longer than the limit for lagging at that rate, so the lag is real.
+                    .filter(kind -> kind != Kind.STATE_LAGGING
+                            || !history.setup().has(Option.SLOW_REPLICATION)
+                            || !history.setup().has(Option.LARGE_VALUES))
                     // That option comes with bursts that are larger than the buffer, so the loss is real.
                     .filter(kind ->
                             kind != Kind.MESSAGES_LOST || !history.setup().has(Option.SMALL_TOPIC_BUFFER))
