@@ -113,6 +113,7 @@ public final class MachineHealth {
             case KeyMismatch mismatch ->
                 onRefused(mismatch.address(), NodeHealth.Kind.KEY_MISMATCH, mismatch.message());
             case StateEvent.Diverged diverged -> losses.add(HealthReasons.diverged(diverged));
+            case StateEvent.SiblingsDropped dropped -> losses.add(HealthReasons.siblingsDropped(dropped));
             // A gap in what a node replays from before it joined is no fault.
             case TopicEvent.Lost lost
             when machine.topics().hadJoined(lost.publishedNanos()) ->
