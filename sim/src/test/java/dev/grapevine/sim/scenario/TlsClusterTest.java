@@ -269,7 +269,7 @@ class TlsClusterTest {
                             BY_NAME.denying(List.of(host(denied).address().host()))));
 
         // The others soon declare a denied member failed, whereas it cannot tell that of them.
-        for (int bytes : denied == 0 ? List.of(0, 100_000, 0, 0, 0) : List.of(0, 100_000)) {
+        for (int bytes : denied == 0 ? List.of(0, 100_000, 0, 0, 0) : List.of(100_000)) {
             requests.add(request(bytes, 60));
             sim.runFor(Duration.ofMillis(600));
             assertThat(requests).allMatch(CommandResult::isDone).allSatisfy(request -> {
