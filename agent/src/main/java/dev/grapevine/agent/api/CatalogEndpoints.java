@@ -102,6 +102,7 @@ final class CatalogEndpoints {
         Predicate<Object> filter = Filter.of(request, CheckStatus.class);
         return queryService(
                 request,
+                List.of(), // Consul ignores the parameter tag here
                 instances -> instances.stream()
                         .flatMap(instance -> documents.checks(instance).stream())
                         .filter(filter)
@@ -165,7 +166,8 @@ final class CatalogEndpoints {
         Predicate<Object> filter = Filter.of(request, type);
         boolean hasFilter = !request.query("filter").isEmpty();
         boolean nearestZone = request.has("prefer-zone") ? request.flag("prefer-zone") : preferZone;
-        return queryService(request, all -> {
+        // As in Consul, an empty tag is a tag like any other.
+        return queryService(request, request.queries("tag"), all -> {
             List<Instance> instances = all.stream()
                     .filter(selected)
                     .filter(instance -> !hasFilter || filter.test(toDocument.apply(instance)))
@@ -176,12 +178,12 @@ final class CatalogEndpoints {
         });
     }
 
-    /** Runs a query over the instances of the service in the request's path. */
-    private Response queryService(Request request, Function<List<Instance>, List<?>> query)
+    /** Runs a query over the instances of the service in the request's path that have all these tags. */
+    private Response queryService(Request request, List<String> tags, Function<List<Instance>, List<?>> query)
             throws InterruptedException {
         String service = request.requirePathParam("service");
         return BlockingQuery.read(catalog, answers, request, Catalog.serviceResource(service), () -> {
-            List<Instance> instances = selectInstances(request, service);
+            List<Instance> instances = selectInstances(request, service, tags);
             List<?> result = query.apply(instances);
             BlockingQuery.requireServable(catalog, !result.isEmpty());
             // A client may watch catalog/service, and read the health when that index moves.
@@ -212,9 +214,7 @@ final class CatalogEndpoints {
         return sortByRtt(request, hosts, Host::name);
     }
 
-    private List<Instance> selectInstances(Request request, String service) {
-        List<String> tags =
-                request.queries("tag").stream().filter(tag -> !tag.isEmpty()).toList();
+    private List<Instance> selectInstances(Request request, String service, List<String> tags) {
         List<Instance> instances = catalog.instances(service).stream()
                 .filter(instance ->
                         tags.stream().allMatch(instance::hasTag) && matchesNodeMeta(request, instance.host()))
@@ -247,12 +247,13 @@ final class CatalogEndpoints {
                 .join();
     }
 
+    /** As in Consul, the last value of a repeated key counts. */
     private static boolean matchesNodeMeta(Request request, Host host) {
+        Map<String, String> wanted = new HashMap<>();
         for (String meta : request.queries("node-meta")) {
             String[] keyAndValue = meta.split(":", 2);
-            String value = keyAndValue.length < 2 ? "" : keyAndValue[1];
-            if (!value.equals(host.meta().get(keyAndValue[0]))) return false;
+            wanted.put(keyAndValue[0], keyAndValue.length < 2 ? "" : keyAndValue[1]);
         }
-        return true;
+        return host.meta().entrySet().containsAll(wanted.entrySet());
     }
 }

@@ -118,7 +118,9 @@ record SelfEndpoints(Grapevine node, Catalog catalog, LocalServices local, Agent
     }
 
     Response members(Request request) {
-        List<Member> members = request.flag("wan") ? List.of() : node.members(); // only servers join the WAN pool
+        List<Member> members = !request.query("wan").isEmpty() && request.flag("wan")
+                ? List.of()
+                : node.members(); // only servers join the WAN pool
         return Consul.json(members.stream()
                 .map(this::member)
                 .filter(Filter.of(request, AgentMember.class))

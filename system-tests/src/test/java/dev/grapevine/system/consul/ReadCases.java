@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 
@@ -44,6 +45,7 @@ final class ReadCases {
                 agent/health/service/id/web-2 agent/health/service/id/none agent/health/service/name/none agent/service/none
                 agent/members?wan=1"""))
             side.observe("GET " + path, side.get(path).summary());
+        emptyParameters(side);
         side.observe(
                 "?pretty has line breaks",
                 side.get("catalog/nodes?pretty").text().lines().count() > 3);
@@ -59,6 +61,24 @@ final class ReadCases {
             side.observe(header, side.send("GET", "agent/self", "", header).status());
         side.observeStatus("GET", "kv/a/b|c", "");
         side.observeStatus("GET", "catalog/services?filter=ServiceName==\"web\"", "");
+    }
+
+    /** A client that fills in a template sends parameters without a value. */
+    private static void emptyParameters(Side side) throws IOException {
+        side.register("blank", "'Tags': ['']");
+        side.settled("catalog/services");
+        List<String> paths = new ArrayList<>();
+        for (String path : Side.words("health/service/web catalog/service/web health/checks/web"))
+            for (String query : Side.words("""
+                    tag= tag tag=&tag=v1 tag=v1&tag= tag=v1&tag=v1 tag=v1&tag=v2 tag=v1,Blue tag=%20 node-meta= node-meta=:
+                    node-meta=rack node-meta=rack: node-meta=rack:r1&node-meta= node-meta=rack:r2&node-meta=rack:r1
+                    node-meta=rack:r1&node-meta=rack:r2 passing= near= dc= filter= index= wait= stale= consistent= token=""")) paths.add(path + "?" + query);
+        paths.addAll(Side.words("""
+                health/service/blank?tag= catalog/service/blank?tag= catalog/nodes?node-meta= catalog/services?node-meta=
+                health/state/warning?node-meta= health/state/warning?tag= catalog/nodes?near= catalog/nodes?filter=
+                kv/a?recurse= kv/a?keys=&separator= kv/a/b?raw= event/list?name= agent/members?wan= agent/members?segment=
+                agent/services?filter= agent/health/service/id/web-1?format="""));
+        for (String path : paths) side.observe("GET " + path, side.get(path).summary());
     }
 
     static void filters(Side side) throws IOException {
