@@ -99,6 +99,7 @@ final class HttpCheck {
                     .connectTimeout(Duration.ofMillis(connectMillis));
             if (isHttps(uri))
                 builder.sslContext(Tls.context(spec)).sslParameters(Tls.parameters(Tls.serverName(spec, target)));
+            else builder.sslContext(Tls.unused());
             HttpClient client = builder.build();
             try {
                 return send(client, request(url, address.getAddress(), method));

@@ -8,6 +8,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
 
 /** The TLS settings of a check: {@code TLSSkipVerify} and {@code TLSServerName}. */
 final class Tls {
@@ -16,7 +17,15 @@ final class Tls {
     /** Returns a new context: a shared one would resume sessions, and so skip the verification of the certificate. */
     static SSLContext context(CheckSpec spec) throws IOException {
         // Jetty's accepts every certificate. Being an extended trust manager, it also turns off host name verification.
-        TrustManager[] trust = Boolean.TRUE.equals(spec.tlsSkipVerify()) ? SslContextFactory.TRUST_ALL_CERTS : null;
+        return context(Boolean.TRUE.equals(spec.tlsSkipVerify()) ? SslContextFactory.TRUST_ALL_CERTS : null);
+    }
+
+    /** Returns a context that trusts nobody, for a client of plain HTTP. The default would read the key and trust stores. */
+    static SSLContext unused() throws IOException {
+        return context(new TrustManager[0]);
+    }
+
+    private static SSLContext context(TrustManager @Nullable [] trust) throws IOException {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, trust, null);

@@ -2,6 +2,7 @@ package dev.grapevine.agent.http;
 
 import dev.grapevine.GrapevineException;
 import dev.grapevine.core.Address;
+import dev.grapevine.runtime.BoundedRead;
 import dev.grapevine.runtime.CertificateReloader;
 import dev.grapevine.tls.PemTlsProvider;
 import io.javalin.Javalin;
@@ -13,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -118,12 +120,24 @@ public final class ApiServer implements AutoCloseable {
     public static @Nullable CertificateReloader certificate(String chain, String key) {
         if (chain.isEmpty() && key.isEmpty()) return null;
         try {
+            checkResponsive(Path.of(chain));
+            checkResponsive(Path.of(key));
             // No client is asked for a certificate, so any CA will do.
             PemTlsProvider files = new PemTlsProvider(Path.of(chain), Path.of(chain), Path.of(key));
             return new CertificateReloader("https", "http.certificate", files, any -> null); // only clients can tell
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IllegalArgumentException("http.certificate and http.private-key: " + e.getMessage(), e);
         }
+    }
+
+    /** Fails if reading a file would hang. Parsing it has no time limit, since that is slow in a JVM that is starting. */
+    private static void checkResponsive(Path file) {
+        new BoundedRead<>("the file " + file, false, () -> {
+                    if (!Files.isRegularFile(file) || !Files.isReadable(file))
+                        throw new IOException(file + " is not a readable file");
+                    return Files.readAllBytes(file);
+                })
+                .get();
     }
 
     private void serve(CertificateReloader.Renewal renewal) {

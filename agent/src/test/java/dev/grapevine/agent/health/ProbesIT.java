@@ -2,6 +2,7 @@ package dev.grapevine.agent.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
@@ -21,9 +22,11 @@ import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.SocketException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +36,8 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -145,6 +150,32 @@ class ProbesIT {
             assertThat(run(type, "127.0.0.1:" + silent.getLocalPort(), option, "Timeout=200ms"))
                     .isEqualTo(new CheckResult(Health.CRITICAL, "timed out after 200 ms"));
         }
+    }
+
+    /** Opening a file blocks while another process has a lease on it, as it does on a lost mount. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aTrustStoreThatHangsFailsTheCheckInTimeAndHoldsOneThread(@TempDir Path directory) throws Exception {
+        String usual = System.getProperty("javax.net.ssl.trustStore");
+        Path store = Files.copy(Path.of(usual), directory.resolve("leased.p12"));
+        String script =
+                "$| = 1; $SIG{IO} = 'IGNORE'; open F, '+<', $ARGV[0]; fcntl F, 1024, 1 or die; print 'x'; <STDIN>";
+        Process holder = new ProcessBuilder("perl", "-e", script, store.toString()).start();
+        String url = "https://127.0.0.1:" + https.getAddress().getPort();
+        try {
+            assumeTrue(holder.getInputStream().read() == 'x', "this file system has no leases");
+            System.setProperty("javax.net.ssl.trustStore", store.toString());
+            for (int i = 0; i < 2; i++)
+                assertThat(run("HTTP", url, "Timeout=100ms").output()).isEqualTo("timed out after 100 ms");
+            assertThat(Thread.getAllStackTraces().values())
+                    .filteredOn(stack -> Arrays.toString(stack).contains("Tls.context"))
+                    .hasSize(1);
+            assertThat(run("HTTP", "http://127.0.0.1:1").output()).startsWith("cannot connect");
+        } finally {
+            System.setProperty("javax.net.ssl.trustStore", usual);
+            holder.destroy();
+        }
+        assertThat(run("HTTP", url, "TLSServerName=db.example").health()).isEqualTo(Health.PASSING);
     }
 
     @Test
