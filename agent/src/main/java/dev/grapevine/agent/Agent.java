@@ -47,6 +47,7 @@ public final class Agent implements AutoCloseable, AgentControl {
     private volatile Consumer<Settings> onReload = settings -> {};
     private final List<AutoCloseable> resources = new ArrayList<>(); // closed in this order
     private final CountDownLatch terminated = new CountDownLatch(1);
+    private List<Route> routes = List.of();
     private String http = "off";
     private volatile String dns = "off";
     private @Nullable LocalServices services;
@@ -126,7 +127,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         apply(initial);
         if (httpAddress != null) {
             String token = initial.getString("http.token");
-            List<Route> routes = new Routes(
+            routes = new Routes(
                             catalog,
                             initial.getString("cluster"),
                             local,
@@ -215,6 +216,10 @@ public final class Agent implements AutoCloseable, AgentControl {
     @Override
     public String dnsAddress() {
         return dns.equals("off") ? "" : dns;
+    }
+
+    List<Route> routes() {
+        return routes;
     }
 
     Grapevine node() {

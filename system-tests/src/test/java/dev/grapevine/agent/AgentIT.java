@@ -884,6 +884,9 @@ class AgentIT {
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();
         Files.move(pipe, key, StandardCopyOption.ATOMIC_MOVE);
+        assertThatThrownBy(() ->
+                        start("b", Map.of("http.certificate", chain.toString(), "http.private-key", key.toString())))
+                .hasMessageContainingAll("http.private-key", key + " is not a readable file");
 
         await().atMost(TIMEOUT).until(() -> a.node().health().has(NodeHealth.Kind.TLS_RELOAD_FAILED));
         assertThat(subject(a)).isEqualTo("CN=first");
@@ -1015,7 +1018,7 @@ class AgentIT {
 
     @Test
     void deregisteringANodeIsIdempotentAndRequiresItToHaveFailed() throws Exception {
-        Agent a = start("a", Map.of());
+        Agent a = start("a", Map.of("allow-management-writes", true));
         Agent b = start("b", Map.of());
         awaitBody(a, "/v1/catalog/nodes", "\"b\"");
         HttpRequest leave = request(a, "/v1/agent/force-leave/b")

@@ -84,7 +84,7 @@ class ExternalServicesIT {
 
     @Test
     void aMinorityDeregistersNothing() throws Exception {
-        Map<String, Object> settings = Map.of("checks.min-deregister-after", "0s");
+        Map<String, Object> settings = Map.of("checks.min-deregister-after", "0s", "allow-management-writes", true);
         Agent a = agents.startReady("a", settings);
         agents.startReady("b", settings);
         List<Agent> others = List.of(agents.startReady("c", settings), agents.startReady("d", settings));

@@ -5,6 +5,7 @@ import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.core.Address;
+import dev.grapevine.management.Management;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.RingsReport;
 import dev.grapevine.membership.Member;
@@ -18,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 
 /** Consul's {@code /v1/agent} and {@code /v1/status}: this host's services and checks, and membership commands. */
-record AgentEndpoints(Grapevine node) {
+record AgentEndpoints(Grapevine node, ManagementAccess access) {
     private static final long COMMAND_TIMEOUT_SECONDS = 10;
 
     /** Joins a seed. Rejects an unknown host up front, since the node would retry it indefinitely. */
@@ -50,6 +51,7 @@ record AgentEndpoints(Grapevine node) {
 
     /** Removes a failed member with all its services. Idempotent, since clients call it once per service. */
     Response removeNode(String name, Request request) {
+        Management management = access.authorize(request);
         Member member = Optional.of(name)
                 .filter(Member::isValidName)
                 .flatMap(node::member)
@@ -61,10 +63,8 @@ record AgentEndpoints(Grapevine node) {
             throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
         if (member != null && member.status() == Status.LEFT) return Response.EMPTY;
         String caller = "the HTTP client " + request.remoteAddress();
-        for (RingsReport.RingInfo ring : ExtensionHost.of(node)
-                .management(caller)
-                .ask(new ManagementRequest.Rings("", ""))
-                .rings())
+        for (RingsReport.RingInfo ring :
+                management.ask(new ManagementRequest.Rings("", "")).rings())
             if (ring.expected() > 0
                     && ring.ownedShare() == 0
                     && ring.members().stream().anyMatch(each -> each.name().equals(name)))

@@ -7,12 +7,10 @@ import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.management.Key;
 import dev.grapevine.management.KeysReport;
-import dev.grapevine.management.Management;
 import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.WriteReport;
-import dev.grapevine.runtime.ExtensionHost;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.List;
@@ -22,7 +20,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Consul's {@code /v1/agent/leave}, {@code /v1/agent/reload} and {@code /v1/operator/keyring}. */
-record OperatorEndpoints(Catalog catalog, AgentControl control) {
+record OperatorEndpoints(Catalog catalog, AgentControl control, ManagementAccess access) {
     private record KeyRequest(@Nullable String key) {}
 
     /** The keys of one gossip pool, with the number of members that have each. */
@@ -59,13 +57,11 @@ record OperatorEndpoints(Catalog catalog, AgentControl control) {
 
     Response keyring(Request request) throws IOException {
         control.checkKeyringAccess();
-        Management management =
-                ExtensionHost.of(catalog.node()).management("the HTTP client " + request.remoteAddress());
         try {
-            if (!request.method().equals("GET")) check(management.ask(step(request)));
+            if (!request.method().equals("GET")) check(access.authorize(request).ask(step(request)));
             // "consul keyring -list" shows the keys themselves.
             boolean reveals = request.method().equals("GET") && request.isLocal() && !request.flag("fingerprints");
-            return Consul.json(List.of(pool(management.ask(new ManagementRequest.Keys()), reveals)));
+            return Consul.json(List.of(pool(access.forReads(request).ask(new ManagementRequest.Keys()), reveals)));
         } catch (ManagementException e) {
             throw new HttpException(409, String.valueOf(e.getMessage()));
         }

@@ -4,7 +4,6 @@ import static dev.grapevine.agent.http.Route.Methods.POST;
 import static dev.grapevine.agent.http.Route.Methods.READ;
 import static dev.grapevine.agent.http.Route.route;
 
-import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
@@ -17,17 +16,9 @@ import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Function;
 
-/**
- * The writes of the CLI, for the dashboard's buttons. The node plans, authorizes and logs them as it does for the CLI. It trusts
- * this process, so a client must first prove what the CLI would have had to. See {@code openapi.json}.
- *
- * @param management takes the description of a client for the log
- * @param isAuthenticated whether clients must present a token
- * @param isEncrypted whether the CLI needs a key or a certificate for this cluster
- */
-public record RepairEndpoints(Function<String, Management> management, boolean isAuthenticated, boolean isEncrypted) {
+/** The writes of the CLI, for the dashboard's buttons. The node plans and logs them as it does for the CLI. See {@code openapi.json}. */
+public record RepairEndpoints(ManagementAccess access) {
     /** @param refusal why this client may not write; empty if it may */
     private record Permission(String refusal) {}
 
@@ -39,25 +30,15 @@ public record RepairEndpoints(Function<String, Management> management, boolean i
 
     private String refusal(Request request) {
         try {
-            ManagementEndpoints.ask(authorize(request), new ManagementRequest.Writable());
+            access.authorize(request);
             return "";
         } catch (HttpException e) {
             return String.valueOf(e.getMessage());
         }
     }
 
-    private Management authorize(Request request) {
-        if (request.isReadOnly()) throw new HttpException(403, AuthFilter.READ_ONLY);
-        if (!isAuthenticated && (isEncrypted || !request.isLocal()))
-            throw new HttpException(
-                    403,
-                    (isEncrypted ? "repairs of an encrypted cluster" : "repairs from another host")
-                            + " need a token: set http.token (the variable GRAPEVINE_HTTP_TOKEN)");
-        return management.apply("the HTTP client " + request.remoteAddress());
-    }
-
     private Response repair(Request request) throws IOException {
-        Management node = authorize(request);
+        Management node = access.authorize(request);
         return Response.json(ManagementEndpoints.ask(node, write(request, mode(request), node)));
     }
 

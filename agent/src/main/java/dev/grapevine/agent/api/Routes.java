@@ -38,10 +38,12 @@ public record Routes(
         boolean preferZone) {
     /** Creates the endpoints, which subscribe to the node, and returns their routes in the order in which they are matched. */
     public List<Route> table() {
-        AgentEndpoints agent = new AgentEndpoints(catalog.node());
+        ManagementAccess access =
+                new ManagementAccess(ExtensionHost.of(catalog.node())::management, authenticated, encrypted);
+        AgentEndpoints agent = new AgentEndpoints(catalog.node(), access);
         RegistrationEndpoints registration = new RegistrationEndpoints(services, authenticated);
         ExternalEndpoints external = new ExternalEndpoints(catalog, externalServices, agent);
-        OperatorEndpoints operator = new OperatorEndpoints(catalog, control);
+        OperatorEndpoints operator = new OperatorEndpoints(catalog, control, access);
         Answers answers = new Answers(catalog.index());
         CatalogEndpoints cluster = new CatalogEndpoints(catalog, answers, preferZone);
         SelfEndpoints self = new SelfEndpoints(catalog.node(), catalog, services, control);
@@ -115,8 +117,7 @@ public record Routes(
                 new Route(GET, "/v1/events", stream.stream())));
         routes.addAll(DashboardEndpoints.routes(() -> catalog, found -> BlockingQuery.requireServable(catalog, found)));
         routes.addAll(management.routes());
-        routes.addAll(
-                new RepairEndpoints(ExtensionHost.of(catalog.node())::management, authenticated, encrypted).routes());
+        routes.addAll(new RepairEndpoints(access).routes());
         routes.addAll(Unsupported.routes());
         routes.addAll(Dashboard.routes());
         return routes;

@@ -5,6 +5,7 @@ import static dev.grapevine.agent.http.Route.route;
 
 import dev.grapevine.Service;
 import dev.grapevine.agent.api.DashboardEndpoints;
+import dev.grapevine.agent.api.ManagementAccess;
 import dev.grapevine.agent.api.ManagementEndpoints;
 import dev.grapevine.agent.api.RepairEndpoints;
 import dev.grapevine.agent.catalog.CatalogView;
@@ -44,7 +45,8 @@ public final class RemoteClusterApi {
                 new Route(Route.Methods.GET, "/v1/events", events)));
         routes.addAll(DashboardEndpoints.routes(() -> cluster.latest().catalog(), found -> {}));
         routes.addAll(new ManagementEndpoints(cluster, isAuthenticated).routes());
-        routes.addAll(new RepairEndpoints(client -> cluster, isAuthenticated, isEncrypted).routes());
+        routes.addAll(
+                new RepairEndpoints(new ManagementAccess(client -> cluster, isAuthenticated, isEncrypted)).routes());
         routes.addAll(Dashboard.routes());
         return routes;
     }

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.serf.SerfEvent;
+import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.node.SerfNode;
 import dev.grapevine.serf.rpc.RpcBody;
+import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcRequest;
 import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an in-process RPC server with valid, out-of-order and malicious requests. */
@@ -120,6 +123,18 @@ class RpcServerIT {
             assertThat(client.exchange(new RpcRequest.Auth(SECRET)).error()).isEmpty();
             assertThat(client.exchange(new RpcRequest.Members()).body()).isInstanceOf(RpcBody.Members.class);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"HANDSHAKE", "AUTH"})
+    void everyCommandNeedsTheSecret(RpcCommand command) throws Exception {
+        try (RpcClient client = connect(locked)) {
+            RpcRequest request = command.readRequest(new MsgPackReader(Bytes.of(HEX.parseHex("80")))); // no fields
+            assertThat(client.exchange(request).error()).isEqualTo("Authentication required");
+        }
+        assertServes();
     }
 
     @Test
