@@ -1,6 +1,7 @@
 package dev.grapevine.inspect;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -48,6 +49,22 @@ public record ClusterHealth(Status status, String summary, List<Condition> condi
                 .distinct()
                 .collect(Collectors.joining("; "));
         return new ClusterHealth(worst, worst == Status.HEALTHY ? ifHealthy : evidence, conditions);
+    }
+
+    /**
+     * Returns the health that follows from all conditions but the named ones, which stay listed.
+     *
+     * @throws IllegalArgumentException if none is left
+     */
+    public ClusterHealth ignoring(Collection<String> names) {
+        List<Condition> counted = conditions.stream()
+                .filter(condition -> !names.contains(condition.name()))
+                .toList();
+        if (counted.isEmpty()) throw new IllegalArgumentException("--ignore leaves no condition");
+        if (counted.size() == conditions.size() || status == Status.HEALTHY) return this;
+        ClusterHealth rest = of(counted, counted.getFirst().evidence());
+        return new ClusterHealth(
+                rest.status, rest.summary + " (ignoring " + String.join(", ", names) + ")", conditions);
     }
 
     /** Returns the same conditions, none of which can be observed any more. */

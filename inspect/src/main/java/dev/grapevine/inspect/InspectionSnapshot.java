@@ -66,6 +66,10 @@ public record InspectionSnapshot(
         }
     }
 
+    public InspectionSnapshot withHealth(ClusterHealth newHealth) {
+        return new InspectionSnapshot(system, source, newHealth, members, views, warnings, events, notes);
+    }
+
     public InspectionSnapshot withEvents(List<ClusterEvent> newEvents) {
         return new InspectionSnapshot(system, source, health, members, views, warnings, newEvents, notes);
     }

@@ -29,6 +29,8 @@ class ConsulOutageDrillIT {
     private static final String ONLY_SERVER = "server = true, bootstrap = true";
     private static final String OPEN_API = "client_addr = \"0.0.0.0\"";
 
+    private static final String IGNORE = "--ignore=tcp,http"; // one is slow, and most APIs here are on loopback
+
     private final Path directory;
 
     @AutoClose
@@ -58,6 +60,20 @@ class ConsulOutageDrillIT {
         for (int host = 1; host <= 3; host++)
             cluster.network.addChain(host, "filter hook input priority 0", "tcp dport 8300 drop");
         assertThat(health(1)).contains("is unknown", "cannot connect to RPC port 8300");
+    }
+
+    @Test
+    void aServerRejectsItsHttpPort() throws Exception {
+        cluster.start(1, ONLY_SERVER, OPEN_API);
+        cluster.start(2, OPEN_API, "ports { http = 8501 }");
+        awaitHealthy();
+        String other = "--agent=" + cluster.network.address(2) + ":8501";
+        assertThat(healthOf(contact(), 1, "--ignore=tcp")).contains("is unknown", "HTTP API of n2 ");
+        healthOf(contact(), 0, "--probe-tcp", other);
+
+        cluster.reject(1, "tcp dport 8500");
+        assertThat(cluster.succeeds(1, "catalog", "services")).isFalse();
+        assertThat(healthOf(contact(), 1, "--ignore=tcp", other)).contains("is unknown", "HTTP API of n1 ");
     }
 
     @Test
@@ -122,7 +138,7 @@ class ConsulOutageDrillIT {
         cluster.start(1, ONLY_SERVER);
         for (int host = 2; host <= 3; host++) cluster.start(host);
         within(LIMIT).pollInterval(Duration.ofSeconds(2)).until(() -> cluster.succeeds(1, "rtt", "n2", "n3"));
-        try (RunningInspector inspector = new RunningInspector("serf", contact())) {
+        try (RunningInspector inspector = new RunningInspector("serf", contact(), IGNORE)) {
             inspector.await("/v1/state", "is healthy");
             blockRpcFrom(2);
             inspector.await("/v1/state", "no coordinate update from n2 for 75 s");
@@ -159,7 +175,8 @@ class ConsulOutageDrillIT {
         cluster.start(2, acls, "acl { tokens { agent = \"secret\" } }");
         cluster.agent(2).awaitOutput("Synced node info");
         assertThat(health(1)).contains("is unknown", "node:read");
-        ProcessBuilder withToken = Distribution.process("inspect", "serf", contact(), "--once", "--probe-writes");
+        ProcessBuilder withToken =
+                Distribution.process("inspect", "serf", contact(), "--once", "--probe-writes", IGNORE);
         withToken.environment().put("CONSUL_HTTP_TOKEN", "secret");
         ChildProcess.run(0, withToken);
         cluster.start(3, acls, OPEN_API, "acl { tokens { default = \"deleted\" } }");
@@ -181,7 +198,7 @@ class ConsulOutageDrillIT {
             writer.get();
         }
         assertThat(cluster.run(1, "kv", "get", "-keys").strip()).isEqualTo("k");
-        within(LIMIT).untilAsserted(() -> healthOf(cluster.network.address(1) + ":8302", 0));
+        within(LIMIT).untilAsserted(() -> healthOf(cluster.network.address(1) + ":8302", 0, IGNORE));
     }
 
     private void blockRpcFrom(int client) throws IOException {
@@ -200,7 +217,10 @@ class ConsulOutageDrillIT {
     }
 
     private String health(int expectedCode, String... options) {
-        return healthOf(contact(), expectedCode, options);
+        return healthOf(
+                contact(),
+                expectedCode,
+                Stream.concat(Stream.of(IGNORE), Stream.of(options)).toArray(String[]::new));
     }
 
     /** Returns the first line of the inspector's output. */

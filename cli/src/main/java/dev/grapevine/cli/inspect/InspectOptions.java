@@ -6,6 +6,7 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.PollOptions;
 import dev.grapevine.inspect.ClusterHealth;
+import dev.grapevine.inspect.Condition;
 import dev.grapevine.inspect.InspectionSnapshot;
 import dev.grapevine.inspect.SnapshotSource;
 import dev.grapevine.inspect.dashboard.DashboardServer;
@@ -13,6 +14,8 @@ import dev.grapevine.inspect.dashboard.InspectorApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -41,6 +44,13 @@ final class InspectOptions {
                     + " requires a token in GRAPEVINE_HTTP_TOKEN.")
     private String httpAddress = "";
 
+    @Option(
+            names = "--ignore",
+            paramLabel = "CONDITION",
+            split = ",",
+            description = "Show these conditions, but do not count them for the health and the exit code.")
+    private List<String> ignored = new ArrayList<>();
+
     private final Function<InspectionSnapshot, Page> renderer;
     private final InspectorApi api = new InspectorApi();
     private @Nullable InspectionSnapshot previous;
@@ -56,6 +66,10 @@ final class InspectOptions {
         InetSocketAddress contact = output.address(address.isEmpty() ? argument : address, defaultPort);
         output.checkRange("the port", contact.getPort(), 1, 65_535);
         return contact;
+    }
+
+    boolean isOnce() {
+        return polling.isOnce();
     }
 
     /** Returns whether snapshots are also shown on the dashboard or in a report. */
@@ -86,7 +100,7 @@ final class InspectOptions {
             throws IOException, InterruptedException {
         InspectionSnapshot snapshot;
         try {
-            snapshot = source.snapshot();
+            snapshot = withoutIgnored(output, source.snapshot());
         } catch (IOException e) {
             if (previous == null) throw e;
             snapshot = previous.outdated(e.getMessage() + "; retrying"); // the outage may be what the user watches
@@ -97,5 +111,16 @@ final class InspectOptions {
         output.print(snapshot, renderer.apply(snapshot).plain("\n" + hint));
         if (output.hasReport()) output.writeReport(InspectorApi.report(snapshot));
         previous = snapshot;
+    }
+
+    /** Only the first snapshot tells which system this is, and so which conditions there are. */
+    private InspectionSnapshot withoutIgnored(Output output, InspectionSnapshot snapshot) {
+        List<String> names =
+                snapshot.health().conditions().stream().map(Condition::name).toList();
+        for (String name : ignored)
+            if (previous == null && !names.contains(name))
+                throw output.usageError(
+                        "--ignore: there is no condition '" + name + "': use " + String.join(", ", names));
+        return snapshot.withHealth(output.validated(() -> snapshot.health().ignoring(ignored)));
     }
 }

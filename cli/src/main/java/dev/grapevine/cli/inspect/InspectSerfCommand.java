@@ -25,6 +25,8 @@ import picocli.CommandLine.Parameters;
             "  grapevine inspect serf 10.0.0.5",
             "  # The same in a browser, with round-trip times",
             "  grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  # Once, with the test of TCP between the nodes",
+            "  grapevine inspect serf 10.0.0.5 --once --probe-tcp",
             "  # Consul's LAN pool",
             "  grapevine inspect serf 10.0.0.5:8301",
             "  # With a write, and a read through the local agent",
@@ -50,6 +52,12 @@ public final class InspectSerfCommand extends ReportingCommand {
     @Option(names = "--label", paramLabel = "TEXT", description = "The cluster's label, if it has one.")
     private String label = "";
 
+    @Option(
+            names = "--probe-tcp",
+            description = "Also test TCP between the nodes, by advancing their Lamport clock of joins and leaves."
+                    + " The result takes their next push/pull, usually 30s.")
+    private boolean probesTcp;
+
     @Mixin
     private ConsulOptions consul = new ConsulOptions();
 
@@ -61,9 +69,10 @@ public final class InspectSerfCommand extends ReportingCommand {
         SerfClient client =
                 output.validated(() -> new SerfClient(new WireSettings(Bytes.utf8(label), false, 1), keyFile));
         InetSocketAddress address = options.contactAddress(output, node, PORT);
-        return options.run(
-                output,
-                new SnapshotDiff(
-                        new SerfInspector(client, consul.toPool(output), address, options.hasDashboard(output))));
+        SerfInspector inspector =
+                new SerfInspector(client, consul.toPool(output), address, options.hasDashboard(output), probesTcp);
+        if (!probesTcp || !options.isOnce()) return options.run(output, new SnapshotDiff(inspector));
+        output.printError("Waiting for the nodes' next push/pull, usually 30 s, or minutes if TCP is blocked.");
+        return options.run(output, new SnapshotDiff(inspector::awaitTcpProbe));
     }
 }

@@ -90,6 +90,9 @@ final class BitcoinHealth {
         String howOld = describe(age) + " old by this host's clock";
         if (report.tips().isEmpty()) progress.notObserved(describeUnknownTips());
         else if (network == Network.REGTEST) progress.verified("any age will do on regtest, which mines on demand");
+        else if (age.compareTo(STALE) > 0 && peers(tip -> true).size() == 1)
+            progress.degraded(
+                    "the tip is stale, " + howOld + ", but only one node shows its tip, and it may be cut off");
         else if (age.compareTo(HALTED) > 0) progress.down("the tip is stale, " + howOld);
         else if (age.compareTo(STALE) > 0) progress.degraded("the tip is stale, " + howOld);
         else if (newestTime() > now.plus(MAX_AHEAD).getEpochSecond())

@@ -22,8 +22,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests whether Consul's agents reach the servers. The proof is a read through an agent's HTTP API. By default that
@@ -33,12 +35,13 @@ final class ConsulAgents {
 
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
     private static final int MAX_ERROR_BYTES = 200;
+    private static final int MAX_SELF_BYTES = 1 << 20;
     private static final Set<Integer> ERROR_STATUSES = Set.of(403, 429, 500, 503);
 
     // An agent sends its coordinate after one to two intervals, and the interval grows with the cluster.
     private static final int MIN_COORDINATE_INTERVAL_SECONDS = 15;
     private static final int COORDINATES_PER_SECOND = 64;
-    private static final int MAX_SILENT_INTERvalues = 5;
+    private static final int MAX_SILENT_INTERVALS = 5;
 
     private final ConsulRpc rpc;
     private final Map<String, InetSocketAddress> givenApis = new TreeMap<>();
@@ -49,9 +52,57 @@ final class ConsulAgents {
         for (InetSocketAddress api : httpApis) givenApis.put(SerfState.format(api), api);
     }
 
-    /** @param leader null if none was found */
-    Condition condition(Map<String, SerfState.Member> members, Set<String> responding, @Nullable Server leader)
+    /**
+     * Returns the conditions {@code agents} and {@code http}.
+     *
+     * @param leader null if none was found
+     */
+    List<Condition> conditions(Map<String, SerfState.Member> members, Set<String> responding, @Nullable Server leader)
             throws InterruptedException {
+        Responses<Boolean> reads = Responses.of(apis(members, responding), (name, api) -> read(api));
+        return List.of(reachServers(members, reads, leader), serveHttp(members, responding, reads));
+    }
+
+    /** From another host, a firewall that rejects the port looks the same as an API that listens only on loopback. */
+    private Condition serveHttp(Map<String, SerfState.Member> members, Set<String> responding, Responses<Boolean> reads)
+            throws InterruptedException {
+        Condition.Builder http = new Condition.Builder("http", "every agent serves its HTTP API");
+        Map<String, InetSocketAddress> given = new TreeMap<>(givenApis);
+        given.keySet().removeIf(name -> !reads.byName().getOrDefault(name, false));
+        Responses<String> owners = Responses.of(given, (name, api) -> nodeName(api));
+        List<String> unseen = new ArrayList<>();
+        for (String name : new TreeSet<>(responding)) {
+            SerfState.Member member = members.get(name);
+            if (member == null || !member.status().equals("alive")) continue;
+            String datacenter = "." + member.tags().get("dc"); // a WAN pool appends it
+            if (reads.byName().getOrDefault(name, false)
+                    || owners.byName().values().stream()
+                            .anyMatch(node -> name.equals(node) || name.equals(node + datacenter)))
+                http.verified("each agent that was asked serves a read");
+            else unseen.add(name);
+        }
+        if (!unseen.isEmpty())
+            http.notObserved(
+                    "the HTTP API of " + abbreviate(unseen) + " serves no read from this host: check the firewall,"
+                            + " name its address with --agent, or use --ignore http if it listens only on loopback");
+        return http.build();
+    }
+
+    /** Returns whose API this is. It fails if ACLs hide that. */
+    private static String nodeName(InetSocketAddress api) throws IOException {
+        HttpURLConnection http = open(api, "/v1/agent/self");
+        try (InputStream body = http.getInputStream()) {
+            return JsonMapper.shared()
+                    .readTree(body.readNBytes(MAX_SELF_BYTES))
+                    .at("/Config/NodeName")
+                    .asString("");
+        } finally {
+            http.disconnect();
+        }
+    }
+
+    private Condition reachServers(
+            Map<String, SerfState.Member> members, Responses<Boolean> reads, @Nullable Server leader) {
         Condition.Builder condition = new Condition.Builder("agents", "every agent has reached the servers");
         Map<String, SerfState.Member> clients = new TreeMap<>(members);
         clients.values()
@@ -59,7 +110,6 @@ final class ConsulAgents {
                         || !"node".equals(member.tags().get("role")));
         if (clients.isEmpty()) condition.verified("every live agent is a server");
 
-        Responses<Boolean> reads = Responses.of(apis(members, responding), (name, api) -> read(api));
         reads.forEachError(
                 (names, error) -> condition.down("a read through the HTTP API of " + names + " fails: " + error));
         clients.keySet().removeAll(reads.errors().keySet());
@@ -106,11 +156,7 @@ final class ConsulAgents {
 
     /** Returns false if there is no plaintext API of Consul, and throws if there is one that fails. Sends no token. */
     private static boolean read(InetSocketAddress api) throws IOException {
-        URI uri = URI.create("http://" + SerfState.format(api) + "/v1/health/node/" + ConsulPool.PROBE + "?consistent");
-        HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
-        http.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
-        http.setReadTimeout((int) ConsulRpc.TIMEOUT.toMillis());
-        http.setInstanceFollowRedirects(false);
+        HttpURLConnection http = open(api, "/v1/health/node/" + ConsulPool.PROBE + "?consistent");
         try {
             http.connect();
         } catch (IOException closed) {
@@ -124,6 +170,15 @@ final class ConsulAgents {
         } finally {
             http.disconnect();
         }
+    }
+
+    private static HttpURLConnection open(InetSocketAddress api, String path) throws IOException {
+        URI uri = URI.create("http://" + SerfState.format(api) + path);
+        HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+        http.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
+        http.setReadTimeout((int) ConsulRpc.TIMEOUT.toMillis());
+        http.setInstanceFollowRedirects(false);
+        return http;
     }
 
     private void checkRegistrations(Map<String, SerfState.Member> clients, Server leader, Condition.Builder condition)
@@ -148,7 +203,7 @@ final class ConsulAgents {
     }
 
     private void checkSilence(int members, Condition.Builder condition) {
-        long seconds = (long) MAX_SILENT_INTERvalues
+        long seconds = (long) MAX_SILENT_INTERVALS
                 * Math.max(MIN_COORDINATE_INTERVAL_SECONDS, members / COORDINATES_PER_SECOND);
         List<String> silent = firstSeenNanos.entrySet().stream()
                 .filter(seen -> System.nanoTime() - seen.getValue() > TimeUnit.SECONDS.toNanos(seconds))

@@ -56,8 +56,8 @@ final class ConsulHealth {
             checkPeers(datacenter, leader.server(), replication);
             if (probesWrites) write(leader.server(), writes);
         }
-        List<Condition> conditions = new ArrayList<>(
-                List.of(reads.build(), replication.build(), agents.condition(members, responding, catalog)));
+        List<Condition> conditions = new ArrayList<>(List.of(reads.build(), replication.build()));
+        conditions.addAll(agents.conditions(members, responding, catalog));
         if (probesWrites) conditions.add(writes.build());
         return conditions;
     }

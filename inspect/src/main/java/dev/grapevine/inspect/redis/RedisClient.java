@@ -90,7 +90,7 @@ public final class RedisClient {
                 address, List.of(announced, contact.certificateNames().getFirst(), node.host()));
     }
 
-    /** Reads a server's view with {@code CLUSTER NODES}, {@code CLUSTER SLOTS}, {@code CLUSTER INFO} and {@code INFO}. */
+    /** Reads a server's view with {@code CLUSTER NODES}, {@code CLUSTER SLOTS}, {@code CLUSTER INFO}, {@code INFO} and {@code ACL LIST}. */
     RedisReply query(Endpoint server) throws IOException {
         return call(server, jedis -> {
             Map<String, RedisNodeLine> nodes = new LinkedHashMap<>();
@@ -112,7 +112,8 @@ public final class RedisClient {
             } catch (JedisDataException e) {
                 // Many users may not read the configuration; the diagnosis then says less.
             }
-            return new RedisReply(nodes, info, denied, routes(jedis));
+            return new RedisReply(
+                    nodes, info, denied, routes(jedis), RedisAcls.read(jedis, info.getOrDefault("redis_version", "")));
         });
     }
 
@@ -154,7 +155,7 @@ public final class RedisClient {
     @Nullable
     Endpoint masterOf(Endpoint server) throws RedisFailure {
         RedisReply reply =
-                new RedisReply(Map.of(), call(server, jedis -> fields(jedis.info("replication"))), "", Map.of());
+                new RedisReply(Map.of(), call(server, jedis -> fields(jedis.info("replication"))), "", Map.of(), null);
         String host = reply.field("master_host");
         if (host.isEmpty()) return null;
         return new Endpoint(
@@ -164,12 +165,13 @@ public final class RedisClient {
                         : List.of(server.certificateNames().getFirst(), host));
     }
 
-    /** Returns the settings that decide whether a server with this {@code INFO} refuses writes. */
+    /** Returns the settings that decide whether a server with this {@code INFO} refuses writes or a failover. */
     private static List<String> settingsNeededFor(Map<String, String> info) {
         List<String> settings = new ArrayList<>();
         if (info.containsKey("min_slaves_good_slaves")) settings.add("min-replicas-to-write");
         if ("err".equals(info.get("rdb_last_bgsave_status")))
             settings.addAll(List.of("save", "stop-writes-on-bgsave-error"));
+        if (info.containsKey("master_link_down_since_seconds")) settings.addAll(RedisFailover.SETTINGS);
         return settings;
     }
 

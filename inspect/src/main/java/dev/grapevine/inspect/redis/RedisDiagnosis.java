@@ -27,6 +27,8 @@ final class RedisDiagnosis {
     private final Condition.Builder routing = new Condition.Builder("routing", "slots are agreed, none left open");
     private final Condition.Builder members = new Condition.Builder("members", "all servers are up and connected");
     private final Condition.Builder replication = new Condition.Builder("replication", "every replica is up to date");
+    private final Condition.Builder failover = new Condition.Builder("failover", "replicas can take over");
+    private final Condition.Builder acls = new Condition.Builder("acls", "all servers have the same users");
     private final Condition.Builder persistence = new Condition.Builder("persistence", "the last saves succeeded");
     private final Set<String> warnings = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
@@ -51,24 +53,33 @@ final class RedisDiagnosis {
         new RedisRouting(cluster, earlier, routing).check(warnings, notes);
         checkMembers(duplicates);
         checkLinks();
-        new RedisReplication(cluster, earlier, replication).check(notes);
+        new RedisReplication(cluster, earlier, replication).check();
+        RedisFailover.check(cluster, failover, notes);
+        new RedisAcls(cluster, acls).check();
         checkPersistence();
         noteEqualEpochs();
     }
 
-    /** Examines a cluster of which nothing is known but that one server turns all clients away. */
-    RedisDiagnosis(String server, RedisFailure failure) {
+    /**
+     * Examines a cluster that no server describes, and of which one turns all clients away. That alone says nothing about the
+     * cluster: the server may be a replica, or a master that has been replaced.
+     *
+     * @param isEverywhere whether all other servers of an earlier poll are known to serve nobody either
+     */
+    RedisDiagnosis(String server, RedisFailure failure, boolean isEverywhere) {
         cluster = new RedisTopology(Map.of(), Map.of());
-        reads.down(failure.describe(server, "requests"));
+        if (isEverywhere) reads.down(failure.describe(server, "requests"));
+        else reads.notObserved(failure.describe(server, "requests"));
         if (failure.isLoading()) warnings.add(RedisFailover.waitFor(server));
-        for (Condition.Builder condition : List.of(coverage, writes, routing, members, replication, persistence))
+        for (Condition.Builder condition :
+                List.of(coverage, writes, routing, members, replication, failover, acls, persistence))
             condition.notObserved("no server has described the cluster: ask another one");
     }
 
     ClusterHealth health() {
         int servers = cluster.servers().size();
         return ClusterHealth.of(
-                Stream.of(coverage, reads, writes, routing, members, replication, persistence)
+                Stream.of(coverage, reads, writes, routing, members, replication, failover, acls, persistence)
                         .map(Condition.Builder::build)
                         .toList(),
                 "all " + Slots.COUNT + " slots are served, and "

@@ -1,11 +1,78 @@
 package dev.grapevine.inspect.redis;
 
+import dev.grapevine.inspect.Condition;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
 /** Tells whether a replica can replace a lost master, by the rules of the Redis Cluster specification. */
 final class RedisFailover {
+    /** The settings that decide how old a replica's data may be. */
+    static final List<String> SETTINGS =
+            List.of("cluster-replica-validity-factor", "cluster-node-timeout", "repl-ping-replica-period");
+
+    /** With fewer, the others are no majority. */
+    private static final int MIN_MASTERS = 3;
+
     private RedisFailover() {}
+
+    /** Checks that each master that has replicas could be replaced by one. Having none is the operator's choice. */
+    static void check(RedisTopology cluster, Condition.Builder failover, Collection<String> notes) {
+        List<RedisNodeLine> alone = new ArrayList<>();
+        for (RedisNodeLine master : cluster.masters())
+            if (cluster.replicasOf(master).isEmpty()) alone.add(master);
+            else if (cluster.masters().size() < MIN_MASTERS)
+                failover.degraded("no replica can be elected, which takes at least " + MIN_MASTERS + " masters");
+            else checkShard(cluster, master, failover);
+        if (alone.size() == cluster.masters().size()) failover.verified("no master has a replica");
+        if (!alone.isEmpty()) notes.add("No replica is set up to take over from " + RedisTopology.names(alone) + ".");
+    }
+
+    private static void checkShard(RedisTopology cluster, RedisNodeLine master, Condition.Builder failover) {
+        List<String> obstacles = new ArrayList<>();
+        List<RedisNodeLine> candidates = new ArrayList<>();
+        for (RedisNodeLine replica : cluster.replicasOf(master)) {
+            String obstacle = obstacle(cluster, replica);
+            if (obstacle.isEmpty()) candidates.add(replica);
+            else obstacles.add(replica.name() + ", " + obstacle);
+        }
+        for (RedisNodeLine replica : candidates) // any of them may win
+        if (RedisWrites.isOutOfMemory(cluster.replyOf(replica)))
+                failover.degraded(replica.name() + " is above its maxmemory, and would refuse writes as a master");
+        if (candidates.isEmpty())
+            failover.degraded("no replica can replace " + master.name() + " (" + String.join("; ", obstacles) + ")");
+        else if (candidates.stream()
+                .anyMatch(replica -> isLinked(cluster, replica) && reachesMajority(cluster, replica)))
+            failover.verified("a replica of each is connected, may fail over, and reaches the voters");
+        else failover.notObserved("no replica of " + master.name() + " is known to reach both it and the voters");
+    }
+
+    /** Returns why a replica would not stand for election, as a relative clause; empty if nothing shows that. */
+    private static String obstacle(RedisTopology cluster, RedisNodeLine replica) {
+        if (replica.is("nofailover")) return "which has cluster-replica-no-failover set";
+        if (isTooOld(cluster, replica)) return "whose data is older than cluster-replica-validity-factor allows";
+        return cluster.problemOf(replica);
+    }
+
+    /** Returns false if the settings cannot be read. One node timeout is allowed for detecting the master's failure. */
+    private static boolean isTooOld(RedisTopology cluster, RedisNodeLine replica) {
+        RedisReply reply = cluster.replyOf(replica);
+        long factor = reply.number("cluster-replica-validity-factor");
+        long limitMillis =
+                reply.number("repl-ping-replica-period") * 1000 + reply.number("cluster-node-timeout") * (factor + 1);
+        return factor > 0
+                && (!hasData(cluster, replica) || reply.number("master_link_down_since_seconds") * 1000 > limitMillis);
+    }
+
+    private static boolean isLinked(RedisTopology cluster, RedisNodeLine replica) {
+        return cluster.replyOf(replica).field("master_link_status").equals("up");
+    }
+
+    /** Returns whether a majority is left without the replica's own master. */
+    private static boolean reachesMajority(RedisTopology cluster, RedisNodeLine replica) {
+        return voters(cluster, replica) - 1 > cluster.masters().size() / 2;
+    }
 
     /** Returns why no failover can come and what to do, or else which replica may take over. */
     static String outlook(RedisTopology cluster, RedisNodeLine master) {
@@ -26,6 +93,7 @@ final class RedisFailover {
         RedisNodeLine best = replicas.stream()
                 .max(Comparator.comparing((RedisNodeLine replica) -> hasData(cluster, replica))
                         .thenComparing(replica -> !replica.is("nofailover"))
+                        .thenComparing(replica -> !isTooOld(cluster, replica))
                         .thenComparing(replica -> offset(cluster, replica)))
                 .orElseThrow();
         int masters = cluster.masters().size();
@@ -44,6 +112,8 @@ final class RedisFailover {
                     + best.name() + ".";
         String force = " Run CLUSTER FAILOVER FORCE on " + best.name() + ".";
         if (best.is("nofailover")) return none + "its replicas have cluster-replica-no-failover set." + force;
+        if (isTooOld(cluster, best))
+            return none + "the data of its replicas is older than cluster-replica-validity-factor allows." + force;
         if (master.is("noaddr") && !cluster.statusOf(master).equals("failed"))
             return none + "Redis never marks a master without an address as failed. Check that " + best.name()
                     + " still has the data, then run CLUSTER FAILOVER FORCE on it.";

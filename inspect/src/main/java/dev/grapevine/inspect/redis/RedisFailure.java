@@ -49,6 +49,10 @@ final class RedisFailure extends IOException {
         return kind == Kind.DENIED || kind == Kind.REDIRECTED || kind == Kind.REFUSED;
     }
 
+    boolean isLoginRefused() {
+        return reason().matches("(NOAUTH|WRONGPASS|ERR AUTH) .*");
+    }
+
     boolean isLoading() {
         return reason().startsWith("LOADING");
     }

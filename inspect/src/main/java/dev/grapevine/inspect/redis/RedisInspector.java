@@ -83,7 +83,7 @@ public final class RedisInspector implements SnapshotSource {
             samples.add(new Sample(cluster, System.nanoTime()));
             return toSnapshot(cluster, new RedisDiagnosis(cluster, earlier, probe(cluster), poll.duplicates));
         } catch (TurnedAwayException e) {
-            RedisDiagnosis diagnosis = new RedisDiagnosis(e.server, e.failure);
+            RedisDiagnosis diagnosis = new RedisDiagnosis(e.server, e.failure, e.isEverywhere);
             List<MemberInfo> members = (known.isEmpty()
                             ? Stream.of(e.server)
                             : known.stream().map(RedisNodeLine::name))
@@ -174,17 +174,19 @@ public final class RedisInspector implements SnapshotSource {
         return view;
     }
 
-    /** No server describes the cluster, but one is there and serves no client, so it is down. */
+    /** No server describes the cluster, but one is there and serves no client. */
     private static final class TurnedAwayException extends IOException {
         private static final long serialVersionUID = 1;
 
         private final String server;
         private final RedisFailure failure;
+        private final boolean isEverywhere;
 
-        TurnedAwayException(String server, RedisFailure failure) {
+        TurnedAwayException(String server, RedisFailure failure, boolean isEverywhere) {
             super(server + ": " + failure.reason());
             this.server = server;
             this.failure = failure;
+            this.isEverywhere = isEverywhere;
         }
     }
 
@@ -226,13 +228,21 @@ public final class RedisInspector implements SnapshotSource {
             for (RedisNodeLine node : known) {
                 RedisFailure failure = errors.get(node.id());
                 if (failure != null && failure.affectsAllClients())
-                    return new TurnedAwayException(node.name(), failure);
+                    return new TurnedAwayException(
+                            node.name(), failure, known.stream().allMatch(this::servesNobody));
             }
             return new IOException(errors.values().stream()
                     .map(RedisFailure::reason)
                     .distinct()
                     .sorted()
                     .collect(Collectors.joining(", ", "no server responds (", ")")));
+        }
+
+        private boolean servesNobody(RedisNodeLine node) {
+            RedisFailure failure = errors.get(node.id());
+            return failure == null // it has no address for clients
+                    || failure.affectsAllClients()
+                    || failure.kind() == RedisFailure.Kind.WRONG_ADDRESS;
         }
 
         /** Returns whether a server still runs but has left: it has no slots, and the cluster no longer lists it. */
@@ -269,7 +279,7 @@ public final class RedisInspector implements SnapshotSource {
                 if (master != null)
                     return List.copyOf(client.query(master).nodes().values());
                 if (failure.affectsAllClients())
-                    throw new TurnedAwayException(contact.address().toString(), failure);
+                    throw new TurnedAwayException(contact.address().toString(), failure, false);
                 throw new IOException(contact.address() + ": " + failure.reason());
             }
         }

@@ -43,9 +43,14 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
         boolean isEverywhere = down.size() == responding.size();
         String violation = "CLUSTERDOWN on " + down.size() + " of " + responding.size() + " responding servers"
                 + (isEverywhere ? "" : " (" + RedisTopology.names(down) + ")");
-        // A master that was replaced during a split still refuses the clients on its side.
-        if (isEverywhere || down.stream().anyMatch(node -> !node.slots().isEmpty())) reads.down(violation);
+        if (isEverywhere || down.stream().anyMatch(this::hasClients)) reads.down(violation);
         else reads.degraded(violation);
+    }
+
+    /** A master that was replaced during a split fails requests only if clients on its side still send any. */
+    private boolean hasClients(RedisNodeLine server) {
+        return !cluster.slotsOf(server).isEmpty()
+                || cluster.replyOf(server).hasRisen("errorstat_CLUSTERDOWN", earlier.replyOf(server));
     }
 
     private void checkProbe(RedisNodeLine master, RedisProbe probe, boolean isAmongClients) {

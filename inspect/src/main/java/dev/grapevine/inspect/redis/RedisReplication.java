@@ -1,23 +1,18 @@
 package dev.grapevine.inspect.redis;
 
 import dev.grapevine.inspect.Condition;
-import java.util.Collection;
 import java.util.List;
 
 /** Checks that each replica has applied what its master had written by the earlier poll, however busy they are. */
 record RedisReplication(RedisTopology cluster, RedisTopology earlier, Condition.Builder replication) {
     private static final int MAX_SILENCE_SECONDS = 10; // the default of min-replicas-max-lag
 
-    void check(Collection<String> notes) {
+    void check() {
         List<RedisNodeLine> replicas =
                 cluster.servers().stream().filter(node -> node.is("slave")).toList();
         if (replicas.isEmpty()) replication.verified("the cluster has no replicas");
         replicas.forEach(this::checkReplica);
         cluster.responding().forEach(this::checkAcks);
-        List<RedisNodeLine> alone = cluster.masters().stream()
-                .filter(master -> cluster.replicasOf(master).stream().allMatch(replica -> replica.is("nofailover")))
-                .toList();
-        if (!alone.isEmpty()) notes.add("No replica is set up to take over from " + RedisTopology.names(alone) + ".");
     }
 
     private void checkReplica(RedisNodeLine replica) {

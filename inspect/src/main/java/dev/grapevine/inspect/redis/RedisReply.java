@@ -2,6 +2,7 @@ package dev.grapevine.inspect.redis;
 
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.HostAndPort;
 
 /**
@@ -11,10 +12,15 @@ import redis.clients.jedis.HostAndPort;
  * @param info the fields of {@code CLUSTER INFO} and {@code INFO}, and the settings that they make relevant, as far as the user may read them
  * @param denied why one of these two could not be read; empty if both could
  * @param routes where its {@code CLUSTER SLOTS} sends the clients of each master, by id; empty if the user may not ask
+ * @param users a fingerprint of the rules and passwords of each enabled user, by name; null if the user may not ask
  */
 record RedisReply(
-        Map<String, RedisNodeLine> nodes, Map<String, String> info, String denied, Map<String, HostAndPort> routes) {
-    static final RedisReply NONE = new RedisReply(Map.of(), Map.of(), "", Map.of());
+        Map<String, RedisNodeLine> nodes,
+        Map<String, String> info,
+        String denied,
+        Map<String, HostAndPort> routes,
+        @Nullable Map<String, Long> users) {
+    static final RedisReply NONE = new RedisReply(Map.of(), Map.of(), "", Map.of(), null);
 
     Optional<RedisNodeLine> self() {
         return nodes.values().stream().filter(node -> node.is("myself")).findFirst();

@@ -157,13 +157,17 @@ final class RedisTopology {
                                 !report.isConnected() || !report.status().equals("alive"));
     }
 
-    /** Returns a node's status. That nobody suspects it yet does not make a silent server alive. */
+    /**
+     * Returns a node's status. That nobody suspects it yet does not make a silent server alive. One that responds has failed
+     * only if most others say so, since a server that is cut off keeps its old flags.
+     */
     String statusOf(RedisNodeLine node) {
         List<RedisNodeLine> reports = reportsOn(node);
-        if (reports.stream().anyMatch(report -> report.is("fail"))) return "failed";
+        long failures = reports.stream().filter(report -> report.is("fail")).count();
         long suspicions = reports.stream().filter(report -> report.is("fail?")).count();
-        if (responds(node)) return 2 * suspicions > reports.size() ? "suspect" : "alive";
-        if (suspicions > 0) return "suspect";
+        if (isRunning(node) ? 2 * failures > reports.size() : failures > 0) return "failed";
+        if (responds(node)) return 2 * (failures + suspicions) > reports.size() ? "suspect" : "alive";
+        if (failures + suspicions > 0) return "suspect";
         return node.isObserver() && reports.stream().anyMatch(RedisNodeLine::isConnected) ? "alive" : "unknown";
     }
 

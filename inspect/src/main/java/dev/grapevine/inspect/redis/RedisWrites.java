@@ -54,7 +54,7 @@ record RedisWrites(RedisTopology cluster, RedisTopology earlier, Condition.Build
     /** For a user that may not write: checks in {@code INFO} what the server checks before a write. */
     private void checkPreconditions(String master, RedisReply reply, boolean hasWritten) {
         if (reply.isClusterDown()) writes.down(master + " refuses writes (CLUSTERDOWN)");
-        if (freeBytes(reply) < 0 && evictableKeys(reply) == 0) writes.down(master + " refuses writes (OOM)");
+        if (isOutOfMemory(reply)) writes.down(master + " refuses writes (OOM)");
 
         if (!reply.field("min_slaves_good_slaves").isEmpty()) {
             if (reply.number("min_slaves_good_slaves") < Math.max(1, reply.number("min-replicas-to-write")))
@@ -95,6 +95,10 @@ record RedisWrites(RedisTopology cluster, RedisTopology earlier, Condition.Build
         if (isFull || isStillTight)
             writes.degraded(master + " has " + Math.max(0, free) / 1000 + " kB left below maxmemory and "
                     + (evictable == 0 ? "nothing" : "little") + " to evict, so larger writes fail with OOM");
+    }
+
+    static boolean isOutOfMemory(RedisReply reply) {
+        return freeBytes(reply) < 0 && evictableKeys(reply) == 0;
     }
 
     private static long freeBytes(RedisReply reply) {

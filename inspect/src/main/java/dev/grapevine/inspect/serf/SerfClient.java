@@ -10,6 +10,7 @@ import dev.grapevine.serf.memberlist.StreamDecoder.Outcome;
 import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.node.KeyringFile;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.wire.PushPullState;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,10 +93,19 @@ public final class SerfClient {
      * @throws IOException if there is no valid response; the message suggests a remedy
      */
     PushPull pushPull(InetSocketAddress address) throws IOException {
+        return pushPull(address, Bytes.EMPTY);
+    }
+
+    /** Like {@link #pushPull}, but the member then advances its Lamport clock of joins and leaves to this time. */
+    PushPull advanceClock(InetSocketAddress address, long time) throws IOException {
+        return pushPull(address, new PushPullState(time, 0, 0, Map.of(), List.of(), List.of()).encode());
+    }
+
+    private PushPull pushPull(InetSocketAddress address, Bytes serfState) throws IOException {
         String member = SerfState.format(address);
         // Before connecting: loading the codec may take longer than a member waits for a request.
         StreamCodec codec = new StreamCodec(wire, newEncryptor());
-        Bytes request = codec.encode(new PushPull(false, List.of(), Bytes.EMPTY), true);
+        Bytes request = codec.encode(new PushPull(false, List.of(), serfState), true);
         try (Socket socket = new Socket()) {
             socket.connect(address, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);

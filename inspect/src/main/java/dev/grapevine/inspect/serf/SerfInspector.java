@@ -12,6 +12,7 @@ import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.PushPullState;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -26,10 +27,12 @@ import org.jspecify.annotations.Nullable;
 /** Inspects a Serf cluster: asks its members for their state, and combines what they report. */
 public final class SerfInspector implements SnapshotSource {
     private static final int MAX_QUERIED = 50; // per snapshot
+    private static final Duration PROBE_POLL_INTERVAL = Duration.ofSeconds(2);
 
     private final SerfClient client;
     private final SerfApplication application;
     private final SerfReachability reachability;
+    private final SerfTcpProbe tcp;
     private final @Nullable SerfRttEstimator rttEstimator;
     private InetSocketAddress source;
     private Map<String, SerfState.Member> known = Map.of();
@@ -39,12 +42,18 @@ public final class SerfInspector implements SnapshotSource {
     /**
      * @param application the system that the cluster may turn out to belong to
      * @param measureRtt whether to fetch coordinates too, to estimate round-trip times
+     * @param probesTcp whether to test TCP between the members, by advancing a Lamport clock on each
      */
     public SerfInspector(
-            SerfClient client, SerfApplication application, InetSocketAddress firstContact, boolean measureRtt) {
+            SerfClient client,
+            SerfApplication application,
+            InetSocketAddress firstContact,
+            boolean measureRtt,
+            boolean probesTcp) {
         this.client = client;
         this.application = application;
         this.reachability = new SerfReachability(client::newPacketCodec);
+        this.tcp = new SerfTcpProbe(client, probesTcp);
         this.source = firstContact;
         this.rttEstimator = measureRtt ? new SerfRttEstimator(client::newPacketCodec) : null;
     }
@@ -92,11 +101,23 @@ public final class SerfInspector implements SnapshotSource {
                 events);
     }
 
+    /** Takes snapshots until the test of TCP has a result, which takes the members' next push/pull. */
+    public InspectionSnapshot awaitTcpProbe() throws IOException, InterruptedException {
+        while (true) {
+            InspectionSnapshot snapshot = snapshot();
+            if (!tcp.isWaiting()) return snapshot;
+            Thread.sleep(PROBE_POLL_INTERVAL);
+        }
+    }
+
     private ClusterHealth health(List<MemberInfo> members, Map<String, SerfState> states, boolean isApplication)
             throws InterruptedException {
         Condition responding = SerfHealth.members(members, states.size());
-        List<Condition> conditions = new ArrayList<>(
-                List.of(responding, SerfHealth.views(states), reachability.test(alive(), states.keySet())));
+        List<Condition> conditions = new ArrayList<>(List.of(
+                responding,
+                SerfHealth.views(states),
+                reachability.test(alive(), states.keySet()),
+                tcp.test(alive(), states)));
         if (isApplication) conditions.addAll(application.conditions(known, states.keySet()));
         return ClusterHealth.of(
                 conditions,

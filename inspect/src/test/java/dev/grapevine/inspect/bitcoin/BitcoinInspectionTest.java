@@ -144,6 +144,10 @@ class BitcoinInspectionTest {
                 .startsWith("degraded: the tip is stale, 4 h old");
         assertThat(health(all, all, tip(9, 9, Duration.ofDays(3), all)))
                 .startsWith("down: the tip is stale, 3 days old");
+        List<Address> one = all.subList(0, 1);
+        assertThat(health(one, one, tip(9, 9, Duration.ofDays(3), one)))
+                .startsWith("degraded: the tip is stale")
+                .contains("only one node");
         assertThat(health(all, all)).isEqualTo("unknown: the tip of 3 of 3 nodes is not known");
         assertThat(health(all, List.of())).startsWith("unknown: no node responds");
     }

@@ -54,7 +54,7 @@ class RedisHealthIT {
 
     @BeforeEach
     void start() throws Exception {
-        String monitoring = " on >secret +info +cluster|nodes +cluster|info";
+        String monitoring = " on >secret +info +cluster|nodes +cluster|info +acl|list";
         String options = "--cluster-node-timeout 5000 --enable-debug-command yes --user monitor" + monitoring
                 + " --user reader" + monitoring + " +cluster|slots +get +pfcount ~grapevine:probe:*";
         servers = new RedisServers(executable(), options.split(" ", -1));
@@ -104,7 +104,20 @@ class RedisHealthIT {
     /** Inspects once via each server, without retries, and expects the same health from all. */
     private List<InspectionSnapshot> assertHealth(RedisClient user, Status status, String evidence) throws Exception {
 
-        List<Future<InspectionSnapshot>> running = all.stream()
+        return assertHealth(all, user, status, evidence);
+    }
+
+    /** A master that describes no cluster may have been replaced, so only the others can tell that it is an outage. */
+    private List<InspectionSnapshot> assertTurnsAllAway(String evidence) throws Exception {
+        List<InspectionSnapshot> snapshots =
+                new ArrayList<>(assertHealth(all.subList(1, all.size()), ADMIN, Status.DOWN, evidence));
+        snapshots.addAll(assertHealth(List.of(master), ADMIN, Status.UNKNOWN, evidence));
+        return snapshots;
+    }
+
+    private List<InspectionSnapshot> assertHealth(
+            List<Jedis> contacts, RedisClient user, Status status, String evidence) throws Exception {
+        List<Future<InspectionSnapshot>> running = contacts.stream()
                 .map(contact -> new RedisInspector(user, new RedisClient.Endpoint(addressOf(contact), List.of())))
                 .map(inspector -> threads.submit(inspector::snapshot))
                 .toList();
@@ -236,7 +249,7 @@ class RedisHealthIT {
     void allClientsArePaused() throws Exception {
         master.clientPause(200_000, ClientPauseMode.ALL);
         assertThat(write("1")).contains("timed out");
-        assertHealth(ADMIN, Status.DOWN, "leaves requests unanswered");
+        assertTurnsAllAway("leaves requests unanswered");
     }
 
     @Test
@@ -302,7 +315,7 @@ class RedisHealthIT {
     void aMasterIsLoading() throws Exception {
         reload(master);
         assertThat(write("1")).contains("LOADING");
-        for (InspectionSnapshot snapshot : assertHealth(ADMIN, Status.DOWN, addressOf(master) + " is loading its data"))
+        for (InspectionSnapshot snapshot : assertTurnsAllAway(addressOf(master) + " is loading its data"))
             assertThat(snapshot.warnings().toString()).contains("Wait until").doesNotContain("Bring");
     }
 
@@ -322,7 +335,7 @@ class RedisHealthIT {
                 "local start = redis.call('time')[1] repeat until redis.call('time')[1] - start > 60",
                 "0"));
         await(() -> write("1").contains("BUSY"));
-        assertHealth(ADMIN, Status.DOWN, "refuses requests (BUSY");
+        assertTurnsAllAway("refuses requests (BUSY");
     }
 
     @Test
@@ -347,7 +360,7 @@ class RedisHealthIT {
     void noConnectionIsLeft() throws Exception {
         master.configSet("maxclients", "1");
         assertThat(write("1")).isNotEqualTo("OK");
-        assertHealth(ADMIN, Status.DOWN, "max number of clients");
+        assertTurnsAllAway("max number of clients");
     }
 
     @Test
@@ -403,10 +416,20 @@ class RedisHealthIT {
     }
 
     @Test
+    void theOrderOfAclRulesCountsOnlyWhereItChangesThem() throws Exception {
+        for (Jedis server : all) server.aclSetUser("shop", "on", "~a", "~b", "+get", "+set", "(~c +del +ttl +type)");
+        master.aclSetUser("shop", "reset", "on", "~b", "~a", "+set", "+get", "(~c +type +ttl +del)");
+        assertHealthy(ADMIN);
+        for (Jedis server : all) server.aclSetUser("shop", "reset", "on", "+@read", "-@string");
+        master.aclSetUser("shop", "reset", "on", "-@string", "+@read");
+        assertHealth(ADMIN, Status.DEGRADED, "user shop");
+    }
+
+    @Test
     void tooFewReplicasAreLeft() throws Exception {
         replicate(master);
         master.configSet("min-replicas-to-write", "2");
-        master.aclSetUser("default", "-config"); // as in managed services
+        for (Jedis server : all) server.aclSetUser("default", "-config"); // as in managed services
         assertHealth(READER, Status.UNKNOWN, "+config|get");
         assertThat(write("1")).contains("NOREPLICAS");
         assertHealth(ADMIN, Status.DOWN, "NOREPLICAS");

@@ -154,13 +154,18 @@ class RedisOutageDrillIT {
             await(() -> replica.info("replication").contains("role:master"));
             for (Jedis contact : List.of(isolated, replica)) {
                 Result result = awaitOutput(
-                        contact, "is down: CLUSTERDOWN on 1 of 4 responding servers (" + addressOf(isolated) + ")\n");
+                        contact, "is degraded: CLUSTERDOWN on 1 of 4 responding servers (" + addressOf(isolated) + ")");
                 assertThat(result.exitCode()).isOne();
                 assertThat(result.text())
                         .contains("Network split")
                         .contains(addressOf(isolated) + " sees 5000 slots with different owners");
             }
+            RedisInspector watching = RedisServers.inspector(addressOf(replica));
+            watching.snapshot();
             assertThatThrownBy(() -> isolated.set("b", "refused")).hasMessageStartingWith("CLUSTERDOWN");
+            assertThat(watching.snapshot().health().status())
+                    .as("a client is refused")
+                    .isEqualTo(Status.DOWN);
             assertThat(replica.set("b", "served")).isEqualTo("OK");
 
             network.heal(List.of(1), List.of(2, 3, 4));

@@ -153,6 +153,12 @@ public final class RedisServers implements AutoCloseable {
         for (Jedis client : clients) servers.get(client).waitFor();
     }
 
+    /** Stops a server's process. The kernel still accepts its connections. */
+    void suspend(Jedis client) throws IOException, InterruptedException {
+        String command = "kill -STOP " + servers.get(client).pid();
+        assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).isZero();
+    }
+
     static RedisInspector inspector(HostAndPort contact) {
         return new RedisInspector(new RedisClient(null, null, null), new RedisClient.Endpoint(contact, List.of()));
     }

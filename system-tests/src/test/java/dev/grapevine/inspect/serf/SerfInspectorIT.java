@@ -43,6 +43,7 @@ class SerfInspectorIT {
                 new SerfClient(wire, key),
                 new ConsulPool("", null, null, List.of(), false),
                 (InetSocketAddress) contact.getLocalSocketAddress(),
+                false,
                 false);
     }
 

@@ -44,7 +44,8 @@ class InspectSerfIT {
                 .startsWith("Serf cluster is healthy")
                 .contains("role=web", "2 alive", "agree that every member is alive");
 
-        try (RunningInspector inspector = new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString())) {
+        try (RunningInspector inspector =
+                new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString(), "--ignore=tcp")) {
             // A ping that times out on a busy machine is repeated after half a minute.
             within(Duration.ofMinutes(2))
                     .until(() -> !inspector.await("/v1/members", "second").contains("\"rttMillis\":null"));
@@ -62,12 +63,24 @@ class InspectSerfIT {
     }
 
     @Test
+    @Tag("long")
+    void theTestOfTcpWorksBetweenSerfAndOurAgent() throws Exception {
+        SerfProcess first = fixture.start(REAL, "first", "-profile=local");
+        fixture.joinLocal(SerfProcess.Kind.OURS, "second");
+        first.awaitAlive(2);
+        try (RunningInspector inspector = new RunningInspector("serf", fixture.ip(1), "--probe-tcp")) {
+            inspector.await("/v1/state", "is healthy");
+        }
+    }
+
+    @Test
     void followsAKeyRotationAndOutlivesItsFirstContact(@TempDir Path folder) throws Exception {
         SerfProcess first = fixture.start(REAL, "first", "-encrypt=" + KEY, "-profile=local");
         SerfProcess second = fixture.joinLocal(REAL, "second", "-encrypt=" + KEY);
         first.awaitAlive(2);
         Path key = Files.writeString(folder.resolve("key"), KEY);
-        try (RunningInspector inspector = new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString())) {
+        try (RunningInspector inspector =
+                new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString(), "--ignore=tcp")) {
             inspector.await("/v1/state", "is healthy");
             for (String step : List.of("-install=" + NEW_KEY, "-use=" + NEW_KEY, "-remove=" + KEY))
                 assertThat(second.run(REAL, "keys", step).status()).isZero();
@@ -97,6 +110,7 @@ class InspectSerfIT {
                 "serf",
                 address,
                 "--once",
+                "--ignore=tcp",
                 "--key-file",
                 key.toString());
         assertThat(code).as(err.toString()).isEqualTo(expectedCode);

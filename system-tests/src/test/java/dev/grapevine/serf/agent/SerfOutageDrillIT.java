@@ -60,7 +60,7 @@ class SerfOutageDrillIT {
 
     @Test
     void theClusterIsSplit() throws Exception {
-        try (RunningInspector inspector = new RunningInspector("serf", address(1))) {
+        try (RunningInspector inspector = new RunningInspector("serf", address(1), "--ignore=tcp")) {
             inspector.await("/v1/state", "is healthy");
             fixture.network.cut(List.of(1, 2), List.of(3, 4, 5));
             for (int i = 0; i < 5; i++)
@@ -81,7 +81,7 @@ class SerfOutageDrillIT {
 
     @Test
     void theContactIsDown() throws Exception {
-        try (RunningInspector inspector = new RunningInspector("serf", address(1))) {
+        try (RunningInspector inspector = new RunningInspector("serf", address(1), "--ignore=tcp")) {
             inspector.await("/v1/state", "is healthy");
             agents.getFirst().kill();
             agents.get(1).awaitStatus("n1", "failed", LIMIT);
@@ -124,6 +124,21 @@ class SerfOutageDrillIT {
     }
 
     @Test
+    void onlyTcpIsBlockedBetweenOneMemberAndTheOthers() throws Exception {
+        assertThat(inspect(0, 1, "--probe-tcp")).contains("is healthy");
+        for (String hook : List.of("input", "output"))
+            drop(5, hook, "ip saddr != %1$s ip daddr != %1$s tcp dport 7946".formatted(fixture.network.gateway()));
+        assertThat(inspect(1, 1, "--no-color")).contains("health is unknown", "--probe-tcp");
+        assertThat(inspect(1, 1, "--probe-tcp"))
+                .contains("is degraded: no node has exchanged its state with n5 over TCP");
+
+        // The clocks are far apart now, which must not hinder queries or a leave.
+        assertThat(agents.getLast().run(REAL, "reachability").status()).isZero();
+        assertThat(agents.getLast().run(REAL, "leave").status()).isZero();
+        agents.getFirst().awaitStatus("n5", "left", LIMIT);
+    }
+
+    @Test
     void aLiveMemberIsPruned() throws Exception {
         agents.getFirst().run(REAL, "force-leave", "-prune", "n5");
         within(LIMIT).until(() -> agents.getFirst().statuses().size() == 4);
@@ -157,8 +172,13 @@ class SerfOutageDrillIT {
     }
 
     private String inspect(int expectedCode, int host) {
+        return inspect(expectedCode, host, "--ignore=tcp");
+    }
+
+    private String inspect(int expectedCode, int host, String option) {
         StringWriter out = new StringWriter();
-        int code = Main.run(new PrintWriter(out), new PrintWriter(out), "inspect", "serf", address(host), "--once");
+        int code = Main.run(
+                new PrintWriter(out), new PrintWriter(out), "inspect", "serf", address(host), "--once", option);
         System.out.println("$ grapevine inspect serf " + address(host) + " --once\n" + out);
         assertThat(code).as(out.toString()).isEqualTo(expectedCode);
         return out.toString();
