@@ -41,6 +41,9 @@ public sealed interface MembershipEvent extends Event {
     /** A packet arrived again after {@link Isolated}. */
     record Rejoined(Address from, long silentNanos) implements MembershipEvent {}
 
+    /** This node has learned from a peer that it was declared failed or was removed. */
+    record SelfDeclaredFailed(Address from) implements MembershipEvent {}
+
     /** So many members became suspect at once that this node defers all failure declarations. */
     record SelfPreservationStarted(int suspects, int viewSize, double fraction) implements MembershipEvent {}
 

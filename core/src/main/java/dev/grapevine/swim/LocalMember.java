@@ -46,6 +46,7 @@ final class LocalMember {
     private @Nullable Member conflicting; // the member that holds our name; if set, this node is excluded
     private long conflictingSeenNanos; // when that member was last heard of
     private long resumedNanos = Long.MIN_VALUE / 2; // when the last long pause ended
+    private long declaredIncarnation = -1; // the last of which this node has heard that it was declared failed
     private long pausedIncarnation = -1;
     private @Nullable Address reportedConflict; // the conflicting process that was last reported to the application
 
@@ -221,6 +222,10 @@ final class LocalMember {
             // suspicion.
             if (status == Status.FAILED && incarnation == self.incarnation() - 1 && context.health.isOverloaded())
                 context.flapDamper.suppressesRefutation(self.incarnation(), status);
+            if ((status == Status.FAILED || status == Status.LEFT) && incarnation != declaredIncarnation) {
+                declaredIncarnation = incarnation;
+                context.publish(new MembershipEvent.SelfDeclaredFailed(from.address()));
+            }
             if (incarnation < self.incarnation()) return;
             // If both sides list each other as failed, the cause was a partition, not their health.
             boolean partitioned = !context.flapDamper.isQuarantined()

@@ -438,7 +438,7 @@ final class GapRepair {
         }
         Member member = context.node().member(due.member());
         // The clock may also jump before the member has caught up.
-        boolean catchingUp = due.waitNanos() <= 8 * context.settings.settleNanos() && !context.logs.isEmpty();
+        boolean catchingUp = due.waitNanos() <= context.settings.catchUpNanos() && !context.logs.isEmpty();
         if (droppedEarly.isEmpty() && !catchingUp || member == null) return;
         if (member.isLive()) sendWatermarks(member.address(), droppedEarly);
         long waitNanos = Backoff.delay(due.waitNanos(), 1, context.settings.antiEntropyWindowNanos() / 8);

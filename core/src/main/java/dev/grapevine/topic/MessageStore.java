@@ -238,6 +238,15 @@ final class MessageStore {
         if (!context.logs.isEmpty()) context.setNoLater(Task.SWEEP, context.nowNanos);
     }
 
+    /** Takes the publishers back into anti-entropy that a supposed suspend of {@code nanos} has taken out of it. */
+    void onClockStep(long nanos) {
+        for (PublisherLog log : context.logs.values()) {
+            log.suspendedNanos = Math.max(0, log.suspendedNanos - nanos);
+            log.evictedSuspendedNanos = Math.max(0, log.evictedSuspendedNanos - nanos);
+        }
+        context.progress++; // so that comparisons do not back off
+    }
+
     /** Drops what has expired and schedules the next sweep. An empty log needs no sweep until it expires. */
     void sweep() {
         long next = Long.MAX_VALUE;

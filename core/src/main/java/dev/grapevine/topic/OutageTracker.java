@@ -24,8 +24,10 @@ final class OutageTracker {
     private final TopicContext context;
     private final Map<String, Outage> outages =
             new HashMap<>(); // by name, until it returns or is reaped; never iterated
-    long ackedNanos = NEVER; // when a member last acked a probe
+    private long ackedNanos = NEVER; // when a member last acked a probe
     private long ackedBeforeSuspendNanos = NEVER;
+    private long unconfirmedSuspendNanos; // the length of the suspends that may yet turn out to be clock steps
+    private long ackedAfterSuspendNanos = NEVER; // the first ack since
     private String lastReturned = ""; // the member that last returned after a long outage
     private long lastReturnedNanos = NEVER; // when it returned
     private long outageStartNanos; // start of this node's last outage
@@ -39,11 +41,33 @@ final class OutageTracker {
     /** Handles a host suspend. The monotonic clock stopped, so timestamps are shifted back by its length. */
     void onSuspend(long nanos) {
         ackedBeforeSuspendNanos = ackedNanos;
+        ackedAfterSuspendNanos = NEVER;
+        unconfirmedSuspendNanos += nanos;
         lastMissedEventNanos -= nanos;
         outageEndNanos -= nanos;
         outageStartNanos -= nanos;
         onPause(nanos);
         if (context.joinedNanos != Long.MAX_VALUE) context.joinedNanos -= nanos;
+    }
+
+    /**
+     * Handles the ack of a probe. The others declare a suspended node failed, and tell it so once it reaches them.
+     * If they do not, its clock has only stepped.
+     *
+     * @return by how much the clock has turned out to have stepped, or 0
+     */
+    long onAck() {
+        ackedNanos = context.nowNanos;
+        if (ackedAfterSuspendNanos == NEVER) ackedAfterSuspendNanos = ackedNanos;
+        if (ackedNanos - ackedAfterSuspendNanos < context.settings.catchUpNanos()) return 0;
+        long stepNanos = unconfirmedSuspendNanos;
+        unconfirmedSuspendNanos = 0;
+        return stepNanos;
+    }
+
+    /** The others have missed this node, so it may really have been suspended. */
+    void onSelfDeclaredFailed() {
+        unconfirmedSuspendNanos = 0;
     }
 
     /** Handles a local pause of {@code nanos}. */

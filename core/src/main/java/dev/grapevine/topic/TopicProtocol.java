@@ -123,6 +123,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             }
             case Input.MembershipChanged(MembershipEvent.Rejoined rejoined) -> outages.onOutage(rejoined.silentNanos());
             case Input.MembershipChanged(MembershipEvent.Paused paused) -> outages.onPause(paused.pauseNanos());
+            case Input.MembershipChanged(MembershipEvent.SelfDeclaredFailed declared) -> outages.onSelfDeclaredFailed();
             case Input.ClockJumped(long nanos) -> {
                 if (nanos > 0) outages.onSuspend(nanos);
                 if (nanos < 0 || context.joinedNanos != Long.MAX_VALUE) store.onSuspend(nanos);
@@ -131,9 +132,12 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case Input.SendFailed(Address peer) -> sender.onSendFailed(peer);
             case Input.RttMeasured(Member member, long nanos) -> {
                 if (context.neighbors.contains(member.address())) context.peer(member.address()).rttNanos = nanos;
-                outages.ackedNanos = context.nowNanos;
-                gapRepair.refreshDigest();
-                return; // this happens every second and needs no further work
+                long stepNanos = outages.onAck();
+                if (stepNanos == 0) {
+                    gapRepair.refreshDigest();
+                    return; // this happens every second and needs no further work
+                }
+                store.onClockStep(stepNanos);
             }
             default -> {}
         }

@@ -77,4 +77,9 @@ public record TopicSettings(
     long settleNanos() {
         return 400 * roundTripNanos;
     }
+
+    /** Returns the time in which two members that reach each other again learn what has happened meanwhile. */
+    long catchUpNanos() {
+        return 8 * settleNanos();
+    }
 }

@@ -7,6 +7,7 @@ import dev.grapevine.core.VirtualNetwork;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
@@ -106,6 +107,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
                 network.alarm(() -> whenRunning(this, () -> handle(this, new Input.Tick<>())));
         long membershipUpdateAtNanos = Long.MIN_VALUE;
         long pausedUntilNanos;
+        boolean wasMissed; // and has not reached a peer since
         long suspendedNanos; // total time suspended, by which its monotonic clock lags
         int liveCount = 1;
         long skewMillis;
@@ -325,10 +327,11 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         nodes.get(node).pausedUntilNanos = network.nowNanos() + nanos;
     }
 
-    /** Suspends a node's host. Its monotonic clock stops but the wall clock does not, and messages are lost. */
+    /** Suspends a node's host. Its monotonic clock stops but the wall clock does not, and messages are lost. It then learns that it was declared failed. */
     public void suspend(int node, long nanos) {
         pause(node, nanos);
         nodes.get(node).suspendedNanos += nanos;
+        nodes.get(node).wasMissed = true;
     }
 
     /** Moves node {@code i} to group {@code groups[i % groups.length]}. No message passes between groups. */
@@ -488,6 +491,10 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
             handle(node, new Input.BeforeProbe<>(peer.self.address()));
             long roundTripNanos = 2 * network.nextDelayNanos();
             handle(node, new Input.RttMeasured<>(peer.self, roundTripNanos));
+        }
+        if (node.wasMissed) {
+            node.wasMissed = false;
+            handle(node, new Input.MembershipChanged<>(new MembershipEvent.SelfDeclaredFailed(peer.self.address())));
         }
         if (node.machine.digest(node.nowNanos()) == peer.machine.digest(peer.nowNanos())) return;
         handle(node, new Input.DigestMismatch<>(address(peer.index)));

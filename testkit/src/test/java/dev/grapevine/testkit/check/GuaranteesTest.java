@@ -96,6 +96,14 @@ class GuaranteesTest {
                 .containsExactly(false, false, true);
     }
 
+    /** The only holder of a message steps its clock, and refutes a mere suspicion afterwards. */
+    @Test
+    void aClockStepOnTheOnlyHolderHidesNoLoss() {
+        new Checker()
+                .replay("seed=4220138 members=4 topics partition-with-churn(3.574,1,2) clock-jump(0.002,0.524,3)")
+                .assertPassed();
+    }
+
     /** The count of one burst came late, and had the tombstones of the next. */
     @Test
     @Tag("nightly")
