@@ -133,7 +133,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         }
         for (String gone : departures.sweep())
             if (channels.get(gone) instanceof RpcChannel channel)
-                failAll(channel, RpcStatus.MEMBER_GONE, context, effects);
+                failAll(channel, new Result(RpcStatus.MEMBER_GONE, NO_BYTES), context, effects);
         boolean isIdle = queuedBytes.isEmpty() && !owesResponses && departures.isEmpty();
         timers.set(sweep, isIdle ? Long.MAX_VALUE : nowNanos + SWEEP_NANOS);
     }
