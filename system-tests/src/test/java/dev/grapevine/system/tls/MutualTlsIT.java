@@ -327,13 +327,15 @@ class MutualTlsIT {
     void aWriteIsLoggedWithTheCallersCertificateOnEachMember() throws IOException {
         ca.issue("operator");
         Grapevine a = start(Grapevine.builder("a").tls(tls("a")).allowManagementWrites());
-        start(Grapevine.builder("b").tls(tls("b")).allowManagementWrites());
-        a.awaitMembers(2, TIMEOUT);
-        String quota = "state quota two\nlines 1MB --addr " + a.address() + " --tls-ca " + ca.certificate()
+        Grapevine b = start(Grapevine.builder("b").tls(tls("b")).allowManagementWrites());
+        b.awaitMembers(2, TIMEOUT);
+        b.state().nodeState(Codec.STRING).put("k", "v").join().replicatedToAll().join();
+        String options = " --addr " + a.address() + " --tls-ca " + ca.certificate()
                 + " --tls-cert %1$s.pem --tls-key %1$s.key".formatted(directory.resolve("operator"));
         try (NodeLog log = new NodeLog(Level.INFO)) {
-            cli(1, quota);
-            cli(0, quota + " --force");
+            cli(1, "state quota two\nlines 1MB" + options);
+            cli(0, "state quota two\nlines 1MB --force" + options);
+            cli(0, "state delete b k --type node-state --force" + options);
             assertThat(log.text())
                     .containsPattern("a: audit: 127.0.0.1:.*CN=operator.* was refused: set the quota of 'two.lines'")
                     .containsPattern("a: audit: .*CN=operator.* forced: ")
