@@ -129,7 +129,7 @@ class GuaranteesTest {
 
     @Test
     void eachKnownFaultIsASentenceOfThePageAndNamesInvariants() throws IOException {
-        assertThat(rows("## Known faults", "## Other exceptions"))
+        assertThat(rows("## Known faults", "## Guarantees that a history cannot show"))
                 .containsExactlyElementsOf(
                         KnownFault.ALL.stream().map(KnownFault::name).toList());
         assertThat(Guarantees.INVARIANTS.stream().map(Invariant::name))
