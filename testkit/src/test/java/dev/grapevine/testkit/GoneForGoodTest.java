@@ -160,7 +160,8 @@ class GoneForGoodTest {
         if (hasProvider) cluster.seedProvider(node -> addresses(cluster.up()));
         run(10);
         assertNoColdStartUntilTheOldPodsStop(
-                List.of(cluster.add(), cluster.add()), "another key, certificate, cluster name");
+                List.of(cluster.add(), cluster.add()),
+                mistake.equals("name") ? "another key, certificate, cluster name" : "no encryption key in common");
     }
 
     @Test
