@@ -161,6 +161,7 @@ class GoneForGoodTest {
         run(10);
         assertNoColdStartUntilTheOldPodsStop(
                 List.of(cluster.add(), cluster.add()),
+                "another key, certificate, cluster name",
                 mistake.equals("name") ? "another key, certificate, cluster name" : "no encryption key in common");
     }
 
@@ -181,6 +182,10 @@ class GoneForGoodTest {
     }
 
     private void assertNoColdStartUntilTheOldPodsStop(List<Grapevine> newcomers, String reason) {
+        assertNoColdStartUntilTheOldPodsStop(newcomers, reason, reason);
+    }
+
+    private void assertNoColdStartUntilTheOldPodsStop(List<Grapevine> newcomers, String reason, String inHealth) {
         for (Grapevine node : newcomers) {
             Ring ring = node.ring("jobs", RingOptions.exclusive(1));
             assertThatThrownBy(() -> node.initialSync(Duration.ofMinutes(2)).join())
@@ -189,7 +194,7 @@ class GoneForGoodTest {
                             .reason(NodeHealth.Kind.NOT_JOINED)
                             .orElseThrow()
                             .message())
-                    .contains(reason);
+                    .contains(inHealth);
             assertThat(ring.owner("leader")).isEmpty();
         }
         for (int old = 0; old < 3; old++) cluster.crash(old);
