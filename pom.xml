@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine-parent</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
   <name>Grapevine</name>
   <description>Gossip for the JVM.</description>

@@ -9,7 +9,7 @@
   </properties>
   <dependencyManagement><dependencies>
     <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>${quarkus.version}</version><type>pom</type><scope>import</scope></dependency>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bom</artifactId><version>0.2.0</version><type>pom</type><scope>import</scope></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bom</artifactId><version>0.3.0</version><type>pom</type><scope>import</scope></dependency>
   </dependencies></dependencyManagement>
   <dependencies>
     <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-rest-jackson</artifactId></dependency>

@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine-bom</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
   <name>Grapevine BOM</name>
   <description>The versions of Grapevine's modules that belong together.</description>

@@ -12,7 +12,7 @@ public final class Version {
     /**
      * Returns the version of this build.
      *
-     * @return for example {@code 0.2.0}
+     * @return for example {@code 0.3.0}
      */
     public static String current() {
         try (InputStream in = Version.class.getResourceAsStream("version.properties")) {

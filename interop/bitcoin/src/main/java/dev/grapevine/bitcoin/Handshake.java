@@ -11,7 +11,7 @@ record Handshake(BitcoinContext context) {
     static final int FEEFILTER = 70_013;
     static final int COMPACT = 70_014;
     private static final int MIN_PROTOCOL = 70_001;
-    private static final String AGENT = "/Grapevine:0.2.0/";
+    private static final String AGENT = "/Grapevine:0.3.0/";
     private static final long OUTBOUND_TIMEOUT_NANOS = 10 * BitcoinContext.SECOND;
     private static final long INBOUND_TIMEOUT_NANOS = 60 * BitcoinContext.SECOND;
     private static final Address UNSPECIFIED = new Address(0, 0, 0, true);

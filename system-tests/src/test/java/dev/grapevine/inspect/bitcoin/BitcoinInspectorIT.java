@@ -48,7 +48,7 @@ class BitcoinInspectorIT {
             InspectionSnapshot quiet = inspector.snapshot();
             assertThat(quiet.members()).singleElement().satisfies(item -> {
                 assertThat(item.status()).isEqualTo("alive");
-                assertThat(item.tags()).containsEntry("agent", "/Grapevine:0.2.0/");
+                assertThat(item.tags()).containsEntry("agent", "/Grapevine:0.3.0/");
             });
             assertThat(quiet.events()).isEmpty();
             assertThat(quiet.health().describe("Bitcoin"))
