@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Request-response RPC between members. Requests between two members are delivered at most once and in order, and each
  * ends with exactly one {@link RpcStatus}. A request is never delivered to a process that started after it was sent.
  * Whoever queues the {@link RequestReceived} events must bound them, and respond to those that exceed the bound. A node that
- * leaves still answers what is under way: see {@link Departures}.
+ * leaves still answers what is under way: see {@link LeavingPeers}.
  */
 public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /**
@@ -66,7 +66,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private final FairShare<String> queuedBytes = new FairShare<>();
 
     private final long capacityBytes; // for queued requests
-    private final Departures departures;
+    private final LeavingPeers departures;
     private long lastRequestId;
     private long sessions;
 
@@ -77,7 +77,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
      * @param gossipIntervalNanos a node runs for at least three of these after it has announced its leave
      */
     public RpcProtocol(long bufferBytes, long gossipIntervalNanos) {
-        departures = new Departures(2 * gossipIntervalNanos);
+        departures = new LeavingPeers(2 * gossipIntervalNanos);
         capacityBytes = 2 * bufferBytes;
     }
 

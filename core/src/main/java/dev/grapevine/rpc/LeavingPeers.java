@@ -9,7 +9,7 @@ import java.util.Map;
  * The members that have announced their leave, but may still run. Such a member answers the requests that are under way, and
  * sends an ack at each sweep for as long as that takes. So it is gone only once it is silent.
  */
-final class Departures {
+final class LeavingPeers {
     /** So that the loss of one ack does no harm. */
     private static final int SILENT_SWEEPS = 3;
 
@@ -26,7 +26,7 @@ final class Departures {
     private final long lateNanos;
 
     /** @param lateNanos for how long after its announcement a member still gets new requests */
-    Departures(long lateNanos) {
+    LeavingPeers(long lateNanos) {
         this.lateNanos = lateNanos;
     }
 
