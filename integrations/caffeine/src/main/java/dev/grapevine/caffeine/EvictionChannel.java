@@ -7,9 +7,12 @@ import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeState;
 import dev.grapevine.Subscription;
 import dev.grapevine.Topic;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,7 +22,7 @@ import java.util.function.Consumer;
 
 /** Broadcasts the evictions of one cache, and notices when this node may have missed some. Thread-safe. */
 final class EvictionChannel implements AutoCloseable {
-    private static final String HAS_EVICTED = "evicted";
+    private static final String HAS_EVICTED = "evicted "; // and the generation of the process
     private static final AtomicInteger INSTANCES = new AtomicInteger();
 
     // Starts each message, so that a second cache with this name on this node is evicted too.
@@ -31,6 +34,8 @@ final class EvictionChannel implements AutoCloseable {
     private final Subscription healthCheck;
     private final List<Subscription> subscriptions;
     private final Set<String> heardFromStart = ConcurrentHashMap.newKeySet(); // members whose first eviction arrived
+    // The last such note of each member. A data directory brings it back after a restart.
+    private final Map<String, String> handledNotes = new ConcurrentHashMap<>();
     private final AtomicBoolean hasUnsent = new AtomicBoolean();
 
     /** @param evict gets the {@linkplain KeyIds ID} of each key that another member evicts; {@link KeyIds#ANY} for all */
@@ -83,9 +88,11 @@ final class EvictionChannel implements AutoCloseable {
      * therefore report neither a loss nor a return, learn from it that they have missed evictions.
      */
     private void announceFirst(Topic.Publication first) {
+        String note =
+                HAS_EVICTED + node.member(node.name()).map(Member::generation).orElse(0L);
         first.deliveredToAll()
                 .whenComplete((delivery, failure) ->
-                        node.state().nodeState(Codec.STRING).put(topic.name(), HAS_EVICTED));
+                        node.state().nodeState(Codec.STRING).put(topic.name(), note));
     }
 
     private void onMessage(Topic.Message<String> message) {
@@ -103,12 +110,15 @@ final class EvictionChannel implements AutoCloseable {
     }
 
     private void onHasEvicted(NodeState.Change<String> change) {
-        if (!HAS_EVICTED.equals(change.value()) || change.owner().equals(node.name())) return;
+        String note = change.value();
+        if (note == null || !note.startsWith(HAS_EVICTED) || change.owner().equals(node.name())) return;
+        if (note.equals(handledNotes.put(change.owner(), note))) return;
         if (!heardFromStart.remove(change.owner())) peers.onMissedEvictions(change.owner());
     }
 
     private void onMember(MemberChanged change) {
         if (!change.member().isLive()) heardFromStart.remove(change.member().name());
+        if (change.kind() == Kind.REAPED) handledNotes.remove(change.member().name());
     }
 
     @Override

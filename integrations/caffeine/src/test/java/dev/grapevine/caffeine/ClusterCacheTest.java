@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
+import dev.grapevine.sim.Link;
 import dev.grapevine.testkit.Fault;
+import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -174,6 +178,30 @@ class ClusterCacheTest {
         restarted.invalidate("other");
         cluster.runFor(Duration.ofMinutes(1));
         assertThat(cached("k").subList(0, 2)).containsOnly("old");
+    }
+
+    /** A data directory brings back the note that the node's last process has evicted something. */
+    @GrapevineTest(nodes = 3, seeds = 6)
+    @Tag("slow")
+    void aRestartWithADataDirectoryClearsNobodyElseEither(SimulatedCluster disks) {
+        disks.simulateDisks();
+        disks.settings(index -> Grapevine.builder("n" + index).dataDirectory(Path.of("data-" + index)));
+        disks.link(Link.LAN.jitter(5_000_000));
+        disks.awaitJoined();
+        ClusterCache<Object, String> reader = cacheOn(disks.node(0));
+        ClusterCache<Object, String> writer = cacheOn(disks.node(2));
+        disks.runFor(SECOND.multipliedBy(5));
+        reader.get("k", missing -> "old");
+
+        for (int restart = 0; restart < 4; restart++) {
+            if (restart != 2) writer.invalidate("other");
+            disks.runFor(SECOND.multipliedBy(5));
+            disks.node(2).close();
+            disks.runFor(SECOND);
+            writer = cacheOn(disks.start(2));
+            disks.runFor(SECOND.multipliedBy(5));
+            assertThat(reader.getIfPresent("k")).as("after restart " + restart).isEqualTo("old");
+        }
     }
 
     enum End {
