@@ -383,7 +383,7 @@ final class SuspicionTracker {
                     report.reporter(), probe.type(), "", probe.result(), -1, probe.durationMillis() * 1_000_000));
         String silence = report.silentMillis() == 0
                 ? " without ever having received an ack"
-                : " after " + report.silentMillis() + " ms of silence";
+                : " " + report.silentMillis() + " ms after its last ack to " + report.reporter();
         String reason = report.reporter() + " declared it failed" + silence;
         return memberUpdates
                 .evidence(member, report.reporter(), from.address(), update.hops(), reason)

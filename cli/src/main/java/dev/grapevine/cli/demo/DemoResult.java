@@ -61,7 +61,8 @@ record DemoResult(
                         + " of them: " + exchange + ", fan-out " + fanout + ", periodic ticks at random phases."
                         + (loss == 0
                                 ? ""
-                                : " With loss, real nodes differ from that: they wait to retry a request, and may fall back to TCP."));
+                                : " That is more than in 'sim epidemic', because a real push takes three packets, each of which can be lost."
+ + " Real nodes also wait to retry a request, and may fall back to TCP."));
         page.records("Detected crashes", failures);
         page.plain(Output.bold("Propagation tree"));
         page.propagationTree(

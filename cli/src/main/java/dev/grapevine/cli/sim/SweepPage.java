@@ -103,7 +103,7 @@ final class SweepPage {
         else if (advice.isEmpty() && result.finished())
             page.outcome(
                     true,
-                    "No run failed. A recommendation needs two metrics, and the defaults among the settings that vary.");
+                    "No run failed. For a recommendation, vary a setting, and include its default among the values.");
         for (String recommendation : advice)
             page.outcome(true, recommendation.substring(0, 1).toUpperCase(Locale.ROOT) + recommendation.substring(1));
         if (!frontier.isEmpty()) addCharts(page);

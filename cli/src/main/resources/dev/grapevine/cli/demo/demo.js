@@ -64,6 +64,7 @@ function outcome(state, run) {
   if (state.joined < state.nodes.length) return 'Starting ' + state.nodes.length + ' nodes: ' + state.joined + ' know all others.';
   if (state.nodes.every(node => node.isKilled)) return 'All nodes were killed. Start over.';
   if (run?.hasDied) return 'The rumor has died: all nodes that knew it were killed.';
+  if (!run && (state.isCut || state.nodes.some(node => node.isKilled))) return 'Click a node to see what the others think of it, or to start a rumor.';
   if (!run) return state.nodes.length + ' nodes know each other. Click one, and start a rumor.';
   if (run.isDone) return 'All ' + run.nodes + ' nodes know the rumor after ' + run.round.toFixed(1) + ' rounds.';
   return 'Round ' + Math.floor(run.round + 1) + ': ' + run.arrivals.length + ' of ' + run.nodes + ' nodes know the rumor.';

@@ -87,6 +87,7 @@ public final class Timeline implements Observer {
         Trace trace = rumor != null ? rumor : crash != null ? crash : join;
         int running = 0;
         for (Host host : sim.hosts()) if (host.isUp()) running++;
+        if (rumor == null && crash == null) running--; // nobody tells a host of its own join
         return trace == null
                 ? null
                 : new PropagationTrace(
