@@ -201,6 +201,20 @@ class AgentIT {
     }
 
     @Test
+    void theKeyValueStoreIsAnOrdinaryMapForOtherTools() throws Exception {
+        Agent a = start("a", Map.of());
+        var map = a.node().state().lwwMap("kv", Codec.STRING);
+        map.put("short", "blue").join();
+        map.put("long", "hello operators of the world").join();
+        put(a, "/v1/kv/other", "green");
+
+        assertThat(get(a, "/v1/kv/short?raw").body()).isEqualTo("blue");
+        assertThat(get(a, "/v1/kv/long?raw").body()).isEqualTo("hello operators of the world");
+        assertThat(get(a, "/v1/kv/long").body()).contains("\"Flags\":0,");
+        assertThat(map.get("other")).contains("green");
+    }
+
+    @Test
     void aKeyWithATtlExpiresAndWakesItsWatchers() throws Exception {
         Agent a = start("a", Map.of());
         awaitBody(a, "/v1/state", "\"ready\":true");

@@ -24,11 +24,13 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Consul's {@code /v1/kv} on a last-writer-wins map. Operations that need consensus, such as check-and-set, are
- * rejected. A stored value is the client's 64-bit flags followed by its data. The {@code ttl} parameter of a write is an
- * extension that Consul does not have.
+ * rejected. A stored value is the client's data, so that other tools can read and write it too. Where needed, a marker and the
+ * 64-bit flags come first. The {@code ttl} parameter of a write is an extension that Consul does not have.
  */
 final class KvEndpoints {
     private static final String ALL_KEYS = "/kv";
+    private static final byte HAS_FLAGS = (byte) 0xFF; // no UTF-8 text has this byte
+    private static final int HEADER_BYTES = 1 + Long.BYTES;
     private static final Rendered NOT_FOUND = new Rendered(Response.EMPTY.withStatus(404));
     static final long WRITE_TIMEOUT_SECONDS = 10;
 
@@ -93,11 +95,8 @@ final class KvEndpoints {
         byte[] body = request.body();
         new Consistency(catalog, request).beforeWrite();
         try {
-            ByteBuffer stored = ByteBuffer.allocate(Long.BYTES + body.length)
-                    .putLong(flags.isEmpty() ? 0 : Long.parseUnsignedLong(flags))
-                    .put(body);
-            HttpException.orBadRequest(
-                            () -> ttl == null ? map.put(key, stored.array()) : map.put(key, stored.array(), ttl))
+            byte[] stored = stored(flags.isEmpty() ? 0 : Long.parseUnsignedLong(flags), body);
+            HttpException.orBadRequest(() -> ttl == null ? map.put(key, stored) : map.put(key, stored, ttl))
                     .get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             onChanged(key);
         } catch (NumberFormatException e) {
@@ -178,12 +177,26 @@ final class KvEndpoints {
 
     private Consul.KvPair pair(String key, byte[] stored) {
         Revisions.Revision revision = revisions.of(resource(key), key, Digest.of(stored));
-        BigInteger flags = new BigInteger(1, stored, 0, Long.BYTES);
-        String value = stored.length == Long.BYTES ? null : Base64.getEncoder().encodeToString(data(stored));
+        BigInteger flags = hasFlags(stored) ? new BigInteger(1, stored, 1, Long.BYTES) : BigInteger.ZERO;
+        byte[] data = data(stored);
+        String value = data.length == 0 ? null : Base64.getEncoder().encodeToString(data);
         return new Consul.KvPair(0, key, flags, value, revision.createIndex(), revision.modifyIndex());
     }
 
     private static byte[] data(byte[] stored) {
-        return Arrays.copyOfRange(stored, Long.BYTES, stored.length);
+        return hasFlags(stored) ? Arrays.copyOfRange(stored, HEADER_BYTES, stored.length) : stored;
+    }
+
+    private static byte[] stored(long flags, byte[] data) {
+        if (flags == 0 && !hasFlags(data)) return data;
+        return ByteBuffer.allocate(HEADER_BYTES + data.length)
+                .put(HAS_FLAGS)
+                .putLong(flags)
+                .put(data)
+                .array();
+    }
+
+    private static boolean hasFlags(byte[] stored) {
+        return stored.length >= HEADER_BYTES && stored[0] == HAS_FLAGS;
     }
 }
