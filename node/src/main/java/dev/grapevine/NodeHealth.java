@@ -121,7 +121,7 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         DECODING_FAILED(Feature.NODE, "grapevine members --addr ADDRESS"),
         /** An operation that no other kind covers has mostly failed for 20 s, or there was an internal error in the last 40 s. */
         OPERATION_FAILING(Feature.NODE, "grapevine doctor ADDRESS"),
-        /** This node and some live members have no encryption key in common, so they reach each other only through one that has both. */
+        /** This node and some members have no encryption key in common, so they reach each other only through one that has both, or not at all. */
         KEY_MISMATCH(Feature.MEMBERSHIP, "grapevine keyring list --addr ADDRESS"),
         /** This node's certificate is refused, for example because it has expired, or it refuses that of a live member. */
         CERTIFICATE_INVALID(Feature.CERTIFICATES, "openssl x509 -noout -text -in CERTIFICATE"),

@@ -80,7 +80,23 @@ class NetworkHealthTest {
             Reason reason = reasons(cluster, 2).getFirst();
             assertThat(reason.kind()).isEqualTo(restarts ? Kind.NOT_JOINED : Kind.ISOLATED);
             assertThat(reason.message()).contains("no encryption key in common");
-            assertThat(reasons(cluster, 0)).isEmpty();
+            assertThat(cluster.nodes().subList(0, 2).stream().flatMap(node -> node.health().reasons().stream()))
+                    .isNotEmpty()
+                    .allSatisfy(other -> {
+                        assertThat(other.kind()).isEqualTo(Kind.KEY_MISMATCH);
+                        assertThat(other.affected()).containsExactly("node-2");
+                    });
+
+            cluster.crash(2);
+            cluster.settings(index -> Grapevine.builder("node-" + index).encryptionKey(NEW_KEY));
+            cluster.start(2);
+            cluster.awaitJoined();
+            cluster.dropUdp(0);
+            cluster.always(
+                    "the key is not blamed for the next fault",
+                    ofSeconds(40),
+                    () -> cluster.nodes().stream()
+                            .noneMatch(node -> node.health().has(Kind.KEY_MISMATCH)));
         }
     }
 

@@ -102,8 +102,11 @@ public final class MachineHealth {
             case MembershipEvent.Isolated isolated -> isSilent = true;
             case MembershipEvent.Rejoined rejoined -> isSilent = false;
             case MembershipEvent.MemberChanged change -> {
-                havePathsChanged |= !blockedPaths.isEmpty() || !refusedPaths.isEmpty();
+                havePathsChanged |= !blockedPaths.isEmpty() || !refusals.isEmpty();
                 if (change.member().status() == Status.ALIVE) refusal = "";
+                // The refusal came from an earlier process, or from this one before it was let in.
+                if (change.kind() == MembershipEvent.Kind.RESTARTED || change.kind() == MembershipEvent.Kind.RETURNED)
+                    refusals.remove(change.member().address());
             }
             case PeerRefused refused
             when refused.isDialed() ->
@@ -154,6 +157,13 @@ public final class MachineHealth {
             if (last == null) blocked.add(path);
             else refused.put(path.member(), new Reason(last.kind, List.of(path.member()), last.message));
         }
+        // One that is locked out altogether looks crashed, and has no path.
+        refusals.forEach((address, last) -> {
+            if (last.kind == NodeHealth.Kind.KEY_MISMATCH
+                    && machine.membership().memberAt(address) instanceof Member member
+                    && member.status() == Status.FAILED)
+                refused.put(member.name(), new Reason(last.kind, List.of(member.name()), last.message));
+        });
         blockedPaths = List.copyOf(blocked);
         refusedPaths = List.copyOf(refused.values());
     }
