@@ -9,6 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
@@ -24,12 +26,14 @@ import org.springframework.scheduling.config.TaskExecutionOutcome;
  * themselves only by default: with {@code await-termination} or virtual threads they wait when the node is gone.
  */
 final class RunningWork implements SmartLifecycle, DisposableBean {
+    private static final Logger LOG = LoggerFactory.getLogger(RunningWork.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     private final Grapevine node;
     private final ConfigurableApplicationContext context;
     private final AtomicInteger listenerCalls = new AtomicInteger();
     private volatile boolean isRunning;
+    private volatile boolean isWaiting;
     private volatile boolean isDestroyed;
 
     RunningWork(Grapevine node, ConfigurableApplicationContext context) {
@@ -83,10 +87,10 @@ final class RunningWork implements SmartLifecycle, DisposableBean {
     }
 
     private void poll(List<Object> beans, CompletableFuture<Boolean> ended) {
-        if (!isRunning
+        isWaiting = !isRunning
                 && !isDestroyed
-                && (listenerCalls.get() > 0 || beans.stream().anyMatch(this::isBusy)))
-            new NodeThreads(node).after(POLL_INTERVAL, () -> poll(beans, ended));
+                && (listenerCalls.get() > 0 || beans.stream().anyMatch(this::isBusy));
+        if (isWaiting) new NodeThreads(node).after(POLL_INTERVAL, () -> poll(beans, ended));
         else ended.complete(true);
     }
 
@@ -117,6 +121,11 @@ final class RunningWork implements SmartLifecycle, DisposableBean {
 
     @Override
     public void destroy() {
+        if (isWaiting)
+            LOG.warn(
+                    "{} has left while a listener or a task still runs, whose writes to the cluster will fail:"
+                            + " raise spring.lifecycle.timeout-per-shutdown-phase",
+                    node.name());
         isDestroyed = true;
     }
 }

@@ -20,6 +20,7 @@ import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfigurati
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.task.TaskDecorator;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -121,6 +122,15 @@ class ShutdownIT {
                         .withPropertyValues("spring.threads.virtual.enabled=true"),
                 context -> context.getBean(Mailer.class).send(context.getBean(Work.class)));
         assertThat(decorated).hasValue(1);
+    }
+
+    @Test
+    void theNodeOutlivesAnAsyncMethodOnAnExecutorThatTellsNothing() {
+        assertOutlived(
+                application
+                        .withUserConfiguration(Mailer.class)
+                        .withBean("taskExecutor", Executor.class, VirtualThreadTaskExecutor::new),
+                context -> context.getBean(Mailer.class).send(context.getBean(Work.class)));
     }
 
     @Test
