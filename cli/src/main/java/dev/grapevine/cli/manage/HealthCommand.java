@@ -42,6 +42,8 @@ public final class HealthCommand extends ManagementCommand {
             }
         }
         if (!report.left().isEmpty()) page.text("Left in the last ten minutes: " + String.join(", ", report.left()));
-        return output.show(report, addUnreachable(page, report.unreachable()), healthy == asked);
+        addUnreachable(page, report.unreachable());
+        report.unreachable().keySet().stream().findFirst().ifPresent(name -> page.text("Try: grapevine why " + name));
+        return output.show(report, page, healthy == asked);
     }
 }

@@ -58,6 +58,13 @@ public final class KeyringCommand {
                     .toList();
             Page page = new Page("The keys of " + Numbers.count(members, "member"))
                     .table("Keys", List.of("fingerprint", "installed on", "primary on"), rows);
+            for (List<String> row : rows) {
+                List<String> lacking = report.members().stream()
+                        .filter(member -> !member.keys().contains(row.getFirst()))
+                        .map(KeysReport.MemberKeys::member)
+                        .toList();
+                if (!lacking.isEmpty()) page.text(row.getFirst() + " is missing on " + String.join(", ", lacking));
+            }
             for (KeysReport.MemberKeys member : report.members())
                 if (!member.persistent() && !member.initial().equals(member.keys()))
                     page.text(member.member() + " has no data directory, and restarts with its configured keys");
