@@ -56,13 +56,12 @@ record DemoResult(
     Page page(long seed) {
         Page page = new Page("\nA rumor among " + nodes + " nodes, seed " + seed);
         page.summary(this, "exchange", "fanout", "killed", "detected");
-        page.text(
-                "Periods of " + Numbers.millis(intervalMillis) + "; theory expects " + Numbers.format(expectedPeriods)
-                        + " of them: " + exchange + ", fan-out " + fanout + ", periodic ticks at random phases."
-                        + (loss == 0
-                                ? ""
-                                : " That is more than in 'sim epidemic', because a real push takes three packets, each of which can be lost."
- + " Real nodes also wait to retry a request, and may fall back to TCP."));
+        page.text("Periods of " + Numbers.millis(intervalMillis) + "; theory expects " + Numbers.format(expectedPeriods)
+                + " of them: " + exchange + ", fan-out " + fanout + ", periodic ticks at random phases."
+                + (loss == 0
+                        ? ""
+                        : " That is more than in 'sim epidemic', because a real push takes three packets, each of which can be lost."
+                                + " Real nodes also wait to retry a request, and may fall back to TCP."));
         page.records("Detected crashes", failures);
         page.plain(Output.bold("Propagation tree"));
         page.propagationTree(
