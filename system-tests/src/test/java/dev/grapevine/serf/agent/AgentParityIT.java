@@ -81,7 +81,7 @@ class AgentParityIT {
         ours.awaitAlive(2);
         try (RpcClient stream = real.client();
                 RpcClient sender = ours.client()) {
-            stream.open(new RpcRequest.Stream("user"));
+            SerfProcess.subscribe(stream, "user");
             sender.call(new RpcRequest.Event("hello", Bytes.utf8("x"), false));
             SerfProcess.awaitRecord(stream, body -> body instanceof RpcBody.UserEvent);
         }
@@ -144,7 +144,7 @@ class AgentParityIT {
         ours.awaitAlive(2);
         try (RpcClient stream = real.client();
                 RpcClient sender = ours.client()) {
-            stream.open(new RpcRequest.Stream("user"));
+            SerfProcess.subscribe(stream, "user");
             Bytes large = Bytes.utf8("x".repeat(9_000));
             sender.call(new RpcRequest.Event("large", large, false));
             RpcBody received = SerfProcess.awaitRecord(stream, body -> body instanceof RpcBody.UserEvent);

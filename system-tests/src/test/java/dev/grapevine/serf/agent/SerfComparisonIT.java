@@ -153,7 +153,7 @@ class SerfComparisonIT {
         List<RpcClient> streams = new ArrayList<>();
         for (SerfProcess agent : cluster) {
             RpcClient stream = agent.client();
-            stream.open(new RpcRequest.Stream("user"));
+            SerfProcess.subscribe(stream, "user");
             streams.add(stream);
         }
         try (RpcClient sender = cluster.getFirst().client()) {

@@ -82,7 +82,7 @@ class SerfInteropIT {
         sender.awaitAlive(2);
         try (RpcClient stream = receiver.client();
                 RpcClient client = sender.client()) {
-            stream.open(new RpcRequest.Stream("user"));
+            SerfProcess.subscribe(stream, "user");
             // With a three-letter name and a one-byte Lamport time, 479 bytes is the largest payload within the limit
             // of 512.
             for (int size : new int[] {0, 1, 31, 32, 255, 256, 479}) {
@@ -248,7 +248,7 @@ class SerfInteropIT {
         first.awaitAlive(2);
         try (RpcClient client = stays.client();
                 RpcClient stream = first.client()) {
-            stream.open(new RpcRequest.Stream("user"));
+            SerfProcess.subscribe(stream, "user");
             client.call(new RpcRequest.Event("old", null, false));
             SerfProcess.awaitRecord(stream, body -> body instanceof RpcBody.UserEvent);
         }
@@ -410,8 +410,8 @@ class SerfInteropIT {
                 RpcClient back = real.client();
                 RpcClient atReal = real.client();
                 RpcClient atOurs = ours.client()) {
-            atReal.open(new RpcRequest.Stream("user:from-ours"));
-            atOurs.open(new RpcRequest.Stream("user:from-real"));
+            SerfProcess.subscribe(atReal, "user:from-ours");
+            SerfProcess.subscribe(atOurs, "user:from-real");
             for (RpcRequest step : List.of(
                     new RpcRequest.InstallKey(KEY2), new RpcRequest.UseKey(KEY2), new RpcRequest.RemoveKey(KEY1))) {
                 try (RpcClient rotating = real.client()) {

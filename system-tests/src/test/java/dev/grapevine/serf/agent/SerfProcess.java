@@ -163,6 +163,15 @@ final class SerfProcess implements AutoCloseable {
         return RpcClient.connect(rpc, "");
     }
 
+    /**
+     * Opens an event stream. Serf acknowledges that before it subscribes (agent/ipc.go, handleStream), so an event that
+     * arrives just then is missed. It has subscribed when it answers the next request.
+     */
+    static void subscribe(RpcClient client, String filter) throws UserError {
+        client.open(new RpcRequest.Stream(filter));
+        client.call(new RpcRequest.Members());
+    }
+
     /** Returns each member's status in this agent's view. */
     Map<String, String> statuses() {
         Map<String, String> statuses = new TreeMap<>();
