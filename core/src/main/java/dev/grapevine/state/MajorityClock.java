@@ -29,6 +29,7 @@ final class MajorityClock {
     private long earliestMillis; // of all readings of this round
     private int majority;
     private long askedNanos = Long.MIN_VALUE / 2;
+    private long askedLiveHash;
     private long startOffsetMillis;
     private boolean isOnlyHostLeft;
 
@@ -39,7 +40,9 @@ final class MajorityClock {
 
     /** Returns the time in epoch milliseconds, up to two seconds old; 0 until enough members have replied. */
     long read() {
-        if (context.nowNanos - askedNanos >= ROUND_NANOS) ask();
+        // A reading of other hosts stays true. That there are none does not.
+        boolean mayHaveCompany = majority == 1 && context.members.liveHash() != askedLiveHash;
+        if (mayHaveCompany || context.nowNanos - askedNanos >= ROUND_NANOS) ask();
         long byMajority = steadyReadings.size() < majority ? 0 : steadyReadings.get(steadyReadings.size() - majority);
         return Math.max(byMajority, awaited.isEmpty() ? earliestMillis : 0);
     }
@@ -51,6 +54,7 @@ final class MajorityClock {
 
     private void ask() {
         askedNanos = context.nowNanos;
+        askedLiveHash = context.members.liveHash();
         String ownHost = hostOf(context.node().self());
         Map<String, List<Address>> byHost = new LinkedHashMap<>();
         for (Member member : context.members.live())

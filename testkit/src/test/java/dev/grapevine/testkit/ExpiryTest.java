@@ -336,6 +336,24 @@ class ExpiryTest {
         assertThat(map(ahead == 0 ? 1 : 0).get("k")).hasValue("v");
     }
 
+    /** The values are taken over at different times, and a member with a good clock arrives between them. */
+    @Test
+    void theClockOfALoneHostStopsDecidingWhenAnotherJoins() {
+        cluster.awaitJoined();
+        setClock(0, HOUR_MILLIS);
+        map(1).put("first", "v", ofMinutes(30));
+        cluster.runFor(ofMillis(1_500));
+        map(1).put("second", "v", ofMinutes(30));
+        long writtenNanos = cluster.simulation().nowNanos();
+        cluster.node(1).close();
+        cluster.node(2).close();
+        cluster.runFor(ofMillis(9_500).minusNanos(cluster.simulation().nowNanos() - writtenNanos));
+        cluster.add();
+        cluster.runFor(ofSeconds(30));
+        assertThat(map(3).get("first")).isEmpty();
+        assertThat(map(3).get("second")).hasValue("v");
+    }
+
     /** The same happens to a first member that has no memory for the value. */
     @Test
     void theNextMemberPurgesWhatTheFirstDoesNot() {

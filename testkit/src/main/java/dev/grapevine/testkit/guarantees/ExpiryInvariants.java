@@ -20,6 +20,7 @@ import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.testkit.history.Pod;
 import dev.grapevine.testkit.history.Setup.Option;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,7 @@ final class ExpiryInvariants {
 
     private static final long ROUNDING_MILLIS = 100; // a node extrapolates its wall clock between readings
     private static final double FASTEST_CLOCK = 1_100; // milliseconds per second
+    private static final double TAKEOVER_SECONDS = 10_000 / FASTEST_CLOCK; // that others leave a purge to the writer
 
     /** A write that has completed, and the range of its writer's clock meanwhile. */
     private record Write(Call<Put> call, long fromMillis, long toMillis) {
@@ -111,8 +113,9 @@ final class ExpiryInvariants {
                                     .count()
                             > 1
                     || history.instances().stream()
-                            .anyMatch(other -> latestClock(history, other, from, gone.at()) >= deadline
-                                    && hasReapedAllOtherHosts(history, other, from, gone.at()));
+                            .anyMatch(other -> {
+ double seenBy = lastAlone(history, other, gone.at()) - TAKEOVER_SECONDS;
+ return seenBy >= from && latestClock(history, other, from, seenBy) >= deadline; });
             checks.require(
                     isDue || ColdStarts.excusesSetAside(history, checks),
                     gone.at(),
@@ -122,13 +125,26 @@ final class ExpiryInvariants {
         }
     }
 
-    /** To itself, such a member is a cluster on one host, whose clock decides. */
-    private static boolean hasReapedAllOtherHosts(History history, Instance member, double from, double to) {
-        List<Instance> others = history.instances().stream()
-                .filter(other -> other.pod().machine() != member.pod().machine())
-                .filter(other -> other.startedAt() <= from && other.endedAt() >= to)
-                .toList();
-        return !others.isEmpty() && others.stream().allMatch(other -> hasReaped(history, member, other, from, to));
+    /**
+     * Returns the last moment up to {@code to} at which a process listed no node of another machine, not even a failed
+     * one. To itself it is then a cluster on one host, whose clock decides.
+     */
+    private static double lastAlone(History history, Instance process, double to) {
+        Set<String> neighbors = history.instances().stream()
+                .filter(other -> other.pod().machine() == process.pod().machine())
+                .map(Instance::name)
+                .collect(Collectors.toSet());
+        Set<String> listed = new HashSet<>();
+        double aloneUntil = process.startedAt();
+        for (Event<MemberWorkload.Sees> seen : history.events(MemberWorkload.Sees.class)) {
+            String name = seen.fact().member();
+            if (seen.instance() != process || seen.at() > to || neighbors.contains(name)) continue;
+            if (listed.isEmpty()) aloneUntil = seen.at();
+            MembershipEvent.Kind change = seen.fact().change();
+            if (change == MembershipEvent.Kind.LEFT || change == MembershipEvent.Kind.REAPED) listed.remove(name);
+            else listed.add(name);
+        }
+        return listed.isEmpty() ? Math.min(to, process.endedAt()) : aloneUntil;
     }
 
     /** Returns a time that the wall clock of a process has not passed in a period; 0 if it did not run then. */
