@@ -2,6 +2,7 @@ package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.sweep.Run;
 import dev.grapevine.sim.scenario.Ownership;
 import dev.grapevine.sim.scenario.PropagationTrace;
 import dev.grapevine.sim.scenario.Scenario;
@@ -103,7 +104,12 @@ final class ScenarioPage {
             if (!isShown.test(name)) return;
             if (value instanceof List<?> rows)
                 days.addAll(rows.stream().map(ScenarioPage::formatRow).toList());
-            else if (!(value instanceof Map<?, ?> map)) scalars.put(label(name), value == null ? "never" : value);
+            else if (!(value instanceof Map<?, ?> map))
+                scalars.put(
+                        label(name),
+                        value != null
+                                ? value
+                                : Run.wasAwaited(result.metrics(), name) ? Run.NEVER : SweepPage.NOT_MEASURED);
             else if (map.isEmpty() || Integer.valueOf(0).equals(map.get("count"))) return;
             else if (map.containsKey("p999")) times.add(row(name, map));
             else if (map.containsKey("mean")) rates.add(row(name, map));

@@ -67,7 +67,7 @@ public final class SweepCommand extends ReportingCommand {
             List<String> advice,
             List<PointResult> points) {}
 
-    /** One point of the document. A metric is null if its event never occurred. */
+    /** One point of the document. A metric is null if its event never occurred, and absent if it was not measured. */
     record PointResult(
             Map<String, String> settings,
             int runs,
@@ -81,9 +81,10 @@ public final class SweepCommand extends ReportingCommand {
 
         static PointResult of(Point point, boolean paretoOptimal) {
             Map<String, Range> values = new TreeMap<>();
-            point.values()
-                    .forEach((name, stats) -> values.put(
-                            name, new Range(finite(stats.min()), finite(stats.mean()), finite(stats.max()))));
+            point.values().forEach((name, stats) -> {
+                if (stats.isMeasured())
+                    values.put(name, new Range(finite(stats.min()), finite(stats.mean()), finite(stats.max())));
+            });
             return new PointResult(point.settings(), point.runs(), values, paretoOptimal, point.failures());
         }
 

@@ -3,6 +3,7 @@ package dev.grapevine.cli.sim;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.sweep.Point;
+import dev.grapevine.cli.sweep.Run;
 import dev.grapevine.cli.sweep.Sweep;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Renders the results of a sweep and recommends settings. */
 final class SweepPage {
+    static final String NOT_MEASURED = "not measured";
+
     /** Relative differences below this are treated as noise. */
     private static final double NOISE_MARGIN = 0.05;
 
@@ -56,6 +59,7 @@ final class SweepPage {
     private @Nullable String advice(List<Point> points) {
         Point baseline = points.stream().filter(Point::isDefault).findFirst().orElse(null);
         if (baseline == null || points.size() < 2 || sweep.metrics().size() < 2) return null;
+        if (Point.frontier(points).isEmpty()) return null;
         Point best = Point.fastest(points, baseline.mean(1) * (1 + NOISE_MARGIN), baseline)
                 .orElse(baseline);
         if (best.mean(0) > baseline.mean(0) * (1 - NOISE_MARGIN)) {
@@ -84,7 +88,8 @@ final class SweepPage {
     }
 
     static String formatMean(Point.@Nullable Stats stats) {
-        if (stats == null || !Double.isFinite(stats.mean())) return "never";
+        if (stats == null || !stats.isMeasured()) return NOT_MEASURED;
+        if (Double.isInfinite(stats.mean())) return Run.NEVER;
         return Numbers.format(stats.mean() >= 100 ? Math.rint(stats.mean()) : Math.rint(stats.mean() * 100) / 100);
     }
 
@@ -103,11 +108,19 @@ final class SweepPage {
         else if (advice.isEmpty() && result.finished())
             page.outcome(
                     true,
-                    "No run failed. For a recommendation, vary a setting, and include its default among the values.");
+                    frontier.isEmpty() && sweep.metrics().size() > 1
+                            ? "No run failed. A recommendation needs figures for "
+                                    + label(sweep.metrics().get(0)) + " and "
+                                    + label(sweep.metrics().get(1)) + "."
+                            : "No run failed. For a recommendation, vary a setting, and include its default among the values.");
         for (String recommendation : advice)
             page.outcome(true, recommendation.substring(0, 1).toUpperCase(Locale.ROOT) + recommendation.substring(1));
         if (!frontier.isEmpty()) addCharts(page);
         addTable(page);
+        if (result.points().stream()
+                .anyMatch(point -> point.values().size() < sweep.metrics().size()))
+            page.text(
+                    "A figure is not measured if the runs give no occasion, such as a detection time without a crash.");
         addFailures(page);
         return page.text("All runs are in " + result.table() + ", one row each.");
     }
@@ -119,8 +132,9 @@ final class SweepPage {
         for (String metric : sweep.metrics()) columns.add(label(metric));
         List<List<String>> rows = new ArrayList<>();
         for (List<Point> points : pointsByConditions.values()) {
-            List<Point> displayed = frontier.isEmpty() ? points : new ArrayList<>(points);
-            if (!frontier.isEmpty()) displayed.removeIf(point -> !frontier.contains(point) && !point.isDefault());
+            List<Point> displayed = new ArrayList<>(points);
+            if (points.stream().anyMatch(frontier::contains))
+                displayed.removeIf(point -> !frontier.contains(point) && !point.isDefault());
             for (Point point : displayed) {
                 List<String> row = new ArrayList<>(point.settings().values());
                 point.values().values().forEach(stats -> row.add(formatWithRange(stats)));
@@ -170,6 +184,11 @@ final class SweepPage {
                             .map(stats -> Double.isFinite(stats.mean())
                                     ? List.of(stats.min(), stats.mean(), stats.max())
                                     : List.of())
+                            .toList());
+            fields.put(
+                    "measured",
+                    point.values().values().stream()
+                            .map(Point.Stats::isMeasured)
                             .toList());
             displayed.add(fields);
         }));

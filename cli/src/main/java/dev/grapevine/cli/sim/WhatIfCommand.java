@@ -112,7 +112,8 @@ public final class WhatIfCommand implements Callable<Integer> {
                 Run.Result result = results[i];
                 if (result == null) continue;
                 List<@Nullable Double> values = new ArrayList<>();
-                for (String value : result.values()) values.add(value.isEmpty() ? null : Double.valueOf(value));
+                for (String value : result.values())
+                    values.add(value.isEmpty() || value.equals(Run.NEVER) ? null : Double.valueOf(value));
                 variants.add(Variant.of(names[i], values, result.failure()));
             }
             Result comparison = new Result(recorded.nodes(), simulatedNodes, seed, variants, recorded.scenario(factor));

@@ -16,16 +16,23 @@ import java.util.Optional;
  * @param failures the violation or error of each failed run, by seed
  */
 public record Point(Map<String, String> settings, Map<String, Stats> values, int runs, Map<Long, String> failures) {
-    /** A metric's statistics over the seeds. A run in which the measured event never occurred counts as infinite. */
+    /** A metric's statistics over the seeds that measured it; NaN if none did. {@link Run#NEVER} counts as infinite. */
     public record Stats(double min, double mean, double max) {
         static Stats of(List<String> values) {
             double[] sorted = values.stream()
-                    .mapToDouble(value -> value.isEmpty() ? Double.POSITIVE_INFINITY : Double.parseDouble(value))
+                    .filter(value -> !value.isEmpty())
+                    .mapToDouble(
+                            value -> value.equals(Run.NEVER) ? Double.POSITIVE_INFINITY : Double.parseDouble(value))
                     .sorted()
                     .toArray();
+            if (sorted.length == 0) return new Stats(Double.NaN, Double.NaN, Double.NaN);
             double sum = 0;
             for (double value : sorted) sum += value;
             return new Stats(sorted[0], sum / sorted.length, sorted[sorted.length - 1]);
+        }
+
+        public boolean isMeasured() {
+            return !Double.isNaN(mean);
         }
     }
 
@@ -69,7 +76,8 @@ public record Point(Map<String, String> settings, Map<String, Stats> values, int
     /** Returns the Pareto frontier of speed and cost, from fastest to cheapest. */
     public static List<Point> frontier(List<Point> points) {
         List<Point> sorted = points.stream()
-                .filter(point -> Double.isFinite(point.mean(0)) && point.failures.isEmpty())
+                .filter(point ->
+                        Double.isFinite(point.mean(0)) && point.stats(1).isMeasured() && point.failures.isEmpty())
                 .sorted(Comparator.comparingDouble((Point point) -> point.mean(0))
                         .thenComparingDouble(point -> point.mean(1)))
                 .toList();

@@ -7,6 +7,7 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,12 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 public record Run(String source, String scenarioText, Map<String, String> settings, long seed, List<String> metrics)
         implements Serializable {
+    /** The time of something that was due, but did not happen before the run ended. */
+    public static final String NEVER = "never";
+
     private static final long SLICE_NANOS = 1_000_000_000L;
 
     /**
      * The result of a run.
      *
-     * @param values one per metric, in order; empty if the measured event never occurred
+     * @param values one per metric, in order; a number, {@link #NEVER}, or empty if nothing was measured
      * @param failure the first violation or the error message; empty on success
      */
     public record Result(List<String> values, String failure) implements Serializable {}
@@ -91,11 +95,28 @@ public record Run(String source, String scenarioText, Map<String, String> settin
     }
 
     private static String value(ScenarioResult outcome, String name) {
-        Object value = outcome.metrics();
-        for (String part : name.split("\\.")) value = value instanceof Map<?, ?> group ? group.get(part) : null;
-        boolean absent = value == null
-                || outcome.metrics().get(name.replaceFirst("\\..*", "")) instanceof Map<?, ?> group
-                        && Integer.valueOf(0).equals(group.get("count"));
-        return absent ? "" : String.valueOf(value);
+        String[] path = name.split("\\.", 2);
+        Object value = outcome.metrics().get(path[0]);
+        if (value instanceof Map<?, ?> group) {
+            boolean hasNoTimes = Integer.valueOf(0).equals(group.get("count")) && !name.endsWith(".count");
+            if (!hasNoTimes) return String.valueOf(Objects.requireNonNullElse(group.get(path[1]), 0));
+        } else if (value != null) return String.valueOf(value);
+        return wasAwaited(outcome.metrics(), path[0]) ? NEVER : "";
+    }
+
+    /** Returns whether a metric without a value is the time of something that was still due when the run ended. */
+    public static boolean wasAwaited(Map<String, ? extends @Nullable Object> metrics, String name) {
+        return switch (name) {
+            case "detectionFirstSeconds", "detectionPairsSeconds", "detectionAllSeconds" ->
+                isPositive(metrics.get("undetectedPairs"));
+            case "failoverSeconds" -> isPositive(metrics.get("unfinishedFailovers"));
+            case "joinedSeconds", "convergedSeconds", "ownedSeconds", "stateConvergedSeconds" ->
+                metrics.containsKey(name);
+            default -> false;
+        };
+    }
+
+    private static boolean isPositive(@Nullable Object count) {
+        return count instanceof Number number && number.longValue() > 0;
     }
 }

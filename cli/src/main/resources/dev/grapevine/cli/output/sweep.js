@@ -38,9 +38,9 @@ window.sweep = (container, data) => {
       cell(parent, b, "th");
       for (const a of values(x)) {
         // With more than two settings a cell shows the best value over the remaining ones.
-        const candidates = points.filter(p => p.settings[x] === a && p.settings[y] === b && p.values[metric].length);
-        const best = candidates.sort((p, q) => p.values[metric][1] - q.values[metric][1])[0];
-        const c = cell(parent, best ? number(best.values[metric][1]) : "never");
+        const candidates = points.filter(p => p.settings[x] === a && p.settings[y] === b && p.measured[metric]);
+        const best = candidates.filter(p => p.values[metric].length).sort((p, q) => p.values[metric][1] - q.values[metric][1])[0];
+        const c = cell(parent, best ? number(best.values[metric][1]) : candidates.length ? "never" : "not measured");
         if (!best) continue;
         const fraction = max > min ? (best.values[metric][1] - min) / (max - min) : 0;
         c.style.background = `color-mix(in srgb, ${css("--b")} ${Math.round(5 + 50 * fraction)}%, ${css("--paper")})`;
@@ -58,6 +58,7 @@ window.sweep = (container, data) => {
 
   function frontier(points) {
     const shown = points.filter(p => p.values[0].length && p.values[1].length);
+    if (!shown.length) return plot.replaceChildren();
     const width = Math.max(300, container.clientWidth), height = 340, left = 56, bottom = 44, top = 24, right = 20;
     const maxX = 1.08 * Math.max(...shown.map(p => p.values[1][2])), maxY = 1.08 * Math.max(...shown.map(p => p.values[0][2]));
     const X = v => left + (width - left - right) * v / maxX, Y = v => height - bottom - (height - bottom - top) * v / maxY;

@@ -201,4 +201,46 @@ class ScenarioCommandTest {
                 .contains("3 failovers did not finish", "lease ended")
                 .doesNotContain("Owners at the end");
     }
+
+    private String sweepFile(String vary) throws IOException {
+        return file("set { nodes = 6, faults = [] }, seeds = 1, " + vary);
+    }
+
+    @Test
+    void aSweepWithoutCrashesHasNoDetectionTimeAndRecommendsNothing() throws IOException {
+        String sweep = sweepFile("set.duration = 8s, vary { settings.probe-interval = [500ms] }");
+        Path report = directory.resolve("report.html");
+
+        assertThat(run("sweep", sweep, "--report", report.toString())).isZero();
+        assertThat(out.toString()).contains("not measured").doesNotContain("never", "Set ", "Keep ");
+        assertThat(report).content().contains(">not measured<").doesNotContain(">never<");
+        assertThat(directory.resolve("mine.csv")).content().contains(",500ms,1,,");
+
+        out.getBuffer().setLength(0);
+        run("sweep", sweep, "--json");
+        assertThat(JsonMapper.shared()
+                        .readTree(out.toString())
+                        .at("/points/0/values")
+                        .propertyNames())
+                .containsExactly("liveMembersFailed", "settledBytesPerNodePerSecond");
+    }
+
+    @Test
+    void neverMeansThatSomethingWasAwaitedInVain() throws IOException {
+        String sweep = sweepFile("""
+                set { duration = 4s, faults = [{ kind = power-off, at = 3900ms, hosts = 1 }] }
+                metrics = [detectionAllSeconds.max, convergedSeconds, settledBytesPerNodePerSecond,
+                           detectionAllSeconds.count, memberEvents.failed]
+                """);
+
+        assertThat(run("sweep", sweep)).isZero();
+        assertThat(out.toString()).containsPattern("never +never +not measured +0 +0");
+        assertThat(directory.resolve("mine.csv")).content().contains(",never,never,,0,0,");
+    }
+
+    @Test
+    void aRunThatEndsBeforeTheTrafficHasSettledDoesNotMeasureIt() throws IOException {
+        run("run", file("nodes = 3, duration = 3s"), "--seed", "1");
+        assertThat(out.toString()).containsPattern("after the last start +not measured");
+    }
 }
