@@ -64,6 +64,31 @@ class LiveViewIT {
     }
 
     @Test
+    void theChartsShowNoRumorOfAnEarlierClusterAsTheCurrentOne() {
+        try (RunningInspector demo = RunningInspector.demo("--nodes=8", "--interval=300ms");
+                Chromium browser = new Chromium()) {
+            Page page = browser.page();
+            page.navigate(demo.address);
+            spread(browser, 8);
+            browser.awaitText("#redundant-part", "for 7 nodes");
+
+            page.check("[value=push]");
+            browser.awaitText("#outcome", "8 nodes know each other");
+            assertThat(page.innerText("#redundant-part")).doesNotContain("for 7 nodes");
+            assertThat(page.locator("#runs td:first-child").allInnerTexts()).containsExactly("push-pull");
+
+            spread(browser, 8);
+            page.click("#restart");
+            browser.awaitText("#outcome", "8 nodes know each other");
+            assertThat(page.innerText("#redundant-part")).doesNotContain("for 7 nodes");
+            assertThat(page.locator("#runs").count()).isZero();
+            page.reload();
+            browser.awaitText("#outcome", "8 nodes know each other");
+            assertThat(page.locator("#runs").count()).isZero();
+        }
+    }
+
+    @Test
     void itWorksByKeyboardOnADarkPhoneAndSaysWhenTheDemoHasStopped() {
         try (Chromium browser = new Chromium()) {
             Page page = browser.page();

@@ -19,6 +19,7 @@ function Chart({ id, label, height, xLabel, x, series, yMax, unit = '' }) {
   const chart = useRef();
   const limit = useRef();
   limit.current = yMax;
+  const looks = series.map(line => line.color + line.width).join();
   useEffect(() => {
     const axis = { stroke: color('dim'), grid: { stroke: color('line'), width: 1 }, ticks: { show: false }, incrs: [1, 2, 5, 10, 25, 50, 100, 250, 500, 1000, 5000] };
     chart.current = new uPlot({
@@ -32,18 +33,18 @@ function Chart({ id, label, height, xLabel, x, series, yMax, unit = '' }) {
     const resizes = new ResizeObserver(() => chart.current.setSize({ width: box.current.clientWidth, height }));
     resizes.observe(box.current);
     return () => { resizes.disconnect(); chart.current.destroy(); };
-  }, [series.map(line => line.color).join()]);
+  }, [looks]);
   const data = [x, ...series.map(line => line.values)];
-  useEffect(() => { chart.current.setData(data); }, [JSON.stringify([data, series.map(line => line.color)])]);
+  useEffect(() => { chart.current.setData(data); }, [JSON.stringify(data), looks]);
   return div({ id, class: 'chart', ref: box, role: 'img', 'aria-label': label });
 }
 
 /** The axis of rounds is wide enough for all of these runs, and for what is expected of them. */
 const roundsShown = runs => Math.ceil(Math.max(8, ...runs.map(run => Math.max(run.round, run.theoryRounds + 1))));
 
-export function Informed({ runs }) {
+/** `latest` is the last of the runs, unless the cluster has been restarted since. */
+export function Informed({ runs, latest }) {
   const shown = runs.slice(-MAX_COMPARED);
-  const latest = shown.at(-1);
   const x = range(201, i => i * roundsShown(shown) / 200);
   const measured = run => x.map(round => round - x[1] > run.round ? null : 100 * run.arrivals.filter(arrival => arrival <= round).length / run.nodes);
   function expected(round) {
@@ -57,8 +58,7 @@ export function Informed({ runs }) {
     hint('The thick line is this rumor, and the dashed line is the average that theory predicts for it. Thin lines are earlier rumors.'));
 }
 
-export function Redundant({ runs }) {
-  const run = runs.at(-1);
+export function Redundant({ runs, latest: run }) {
   const x = range(roundsShown(runs.slice(-MAX_COMPARED)) + 2, i => i - .5); // each pair of bars stands in the middle of its round
   const ofRound = value => x.map((_, i) => run && i > 0 && i - 1 <= run.round ? value(i - 1) : null);
   return panel('redundant', 'Redundant messages',

@@ -81,15 +81,21 @@ function describe(state, index) {
       p('A node probes directly, and then asks others, the relays, to try for it. A NACK says that the relay got no answer either.'), p(evidence))];
 }
 
-/** Returns all rumors that this tab has seen. Those that have ended stay as they were, also after a reload. */
+/** Returns all rumors that this tab has seen, and a function that forgets them. Those that have ended stay as they were, also after a reload. */
 function useRuns(run) {
   const runs = useMemo(() => new Map(JSON.parse(sessionStorage.runs ?? '[]').map(run => [run.id, run])), []);
   const hasEnded = run => run?.isDone || run?.hasDied;
-  if (run && !hasEnded(runs.get(run.id))) {
+  const forgottenId = useRef(); // the old cluster is still shown until the next poll
+  function forget() {
+    forgottenId.current = run?.id;
+    runs.clear();
+    sessionStorage.removeItem('runs');
+  }
+  if (run && run.id !== forgottenId.current && !hasEnded(runs.get(run.id))) {
     runs.set(run.id, run);
     if (hasEnded(run)) sessionStorage.runs = JSON.stringify([...runs.values()].slice(-MAX_STORED_RUNS));
   }
-  return [...runs.values()].map(other => hasEnded(other) || other.id === run?.id ? other : { ...other, notes: [...other.notes, 'not finished'] });
+  return [[...runs.values()].map(other => hasEnded(other) || other.id === run?.id ? other : { ...other, notes: [...other.notes, 'not finished'] }), forget];
 }
 
 function Demo({ state, error }) {
@@ -98,7 +104,8 @@ function Demo({ state, error }) {
   const graph = useRef();
   const selected = chosen < state.nodes.length ? chosen : 0;
   const run = asShown(state);
-  const runs = useRuns(run);
+  const [runs, forgetRuns] = useRuns(run);
+  const latest = runs.find(({ id }) => id === run?.id);
 
   const send = (...request) => change(...request).then(() => setRefusal(''), failure => setRefusal(failure.message));
   const isReady = !error && state.joined === state.nodes.length;
@@ -121,14 +128,17 @@ function Demo({ state, error }) {
           Action('rumor', 'Start a rumor at ' + name(selected), isRunning, () => send('rumor', { node: selected }), 'primary'),
           Action('kill', 'Kill ' + name(selected), isRunning, () => send('kill', { node: selected })),
           Action('cut', state.isCut ? 'Heal the cut' : 'Cut the cluster in two', true, () => send(state.isCut ? 'heal' : 'cut')),
-          Action('restart', 'Start over', true, () => send('start', { nodes: state.nodes.length, fanout: state.fanout, exchange: state.exchange }))),
-        p({ id: 'outcome', role: 'status' }, outcome(state, run && runs.find(({ id }) => id === run.id))),
+          Action('restart', 'Start over', true, () => {
+            forgetRuns();
+            send('start', { nodes: state.nodes.length, fanout: state.fanout, exchange: state.exchange });
+          })),
+        p({ id: 'outcome', role: 'status' }, outcome(state, latest)),
         h(Graph, { id: 'graph', label: 'The nodes of the cluster', nodes, selected: String(selected), onSelect: select, onMove: select, handle: graph },
           h(Packets, { rumor: state.rumor, graph })),
         div({ class: 'legend' }, key('○', 'uninformed', 'does not know'), key('●', 'informed', 'knows'), key('◆', 'killed', 'killed'),
           key('—•', 'informed', 'packet with the rumor'), key('-·', 'uninformed', 'redundant call'), key('✕', 'killed', 'lost')),
         div({ id: 'selected', class: 'hint' }, describe(state, selected))),
-      div(h(Informed, { runs }), h(Redundant, { runs }), h(Load, { state }))),
+      div(h(Informed, { runs, latest }), h(Redundant, { runs, latest }), h(Load, { state }))),
     div({ class: 'stage' },
       h(Runs, { runs }),
       h(Cart, { state, Action, write: (node, items) => send('write', [['node', node], ...items.map(item => ['item', item])]) })));
