@@ -4,8 +4,10 @@ import dev.grapevine.inspect.Condition;
 import dev.grapevine.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.inspect.MemberNames;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -62,20 +64,48 @@ final class SerfHealth {
         return views.build();
     }
 
-    /** Returns the first case of a member that another one does not list as alive at its address, although both respond. */
+    /**
+     * Returns a case of a member that another one does not list as alive at its address, although both respond. A member
+     * with a fault suspects healthy ones too, so the case is about the one that disagrees with most.
+     */
     private static Optional<String> disagreement(Map<String, SerfState> responses) {
-        for (Map.Entry<String, SerfState> subject : responses.entrySet())
+        List<String> names = new ArrayList<>(responses.keySet());
+        names.sort(Comparator.comparing(name -> -disagreeing(name, responses).size()));
+        for (String name : names) {
+            String own = Objects.requireNonNull(responses.get(name)).addressOf(name);
             for (Map.Entry<String, SerfState> observer : responses.entrySet()) {
-                String name = subject.getKey();
                 String view = " in the view of " + observer.getKey();
                 String status = observer.getValue().statusOf(name);
                 if (!status.equals("alive")) return Optional.of(name + " responds, but is " + status + view);
-                String own = subject.getValue().addressOf(name);
                 String listed = observer.getValue().addressOf(name);
                 if (!listed.equals(own))
                     return Optional.of(name + " responds at " + own + ", but is at " + listed + view);
             }
+            List<String> others = disagreeing(name, responses);
+            if (others.size() > 1)
+                return Optional.of(
+                        name + " does not list " + MemberNames.abbreviate(others) + " as alive, although they respond");
+        }
         return Optional.empty();
+    }
+
+    /** Returns the responding members that this one does not list as alive, or that do not list it as alive. */
+    private static List<String> disagreeing(String name, Map<String, SerfState> responses) {
+        SerfState own = Objects.requireNonNull(responses.get(name));
+        return responses.entrySet().stream()
+                .filter(other -> !own.statusOf(other.getKey()).equals("alive")
+                        || !other.getValue().statusOf(name).equals("alive"))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Returns the states of the members that agree with at least half of those that respond. One that is cut off suspects everybody. */
+    static List<SerfState> credible(Map<String, SerfState> responses) {
+        return responses.entrySet().stream()
+                .filter(response ->
+                        2 * disagreeing(response.getKey(), responses).size() <= responses.size())
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
     /** Returns the connected components of the responding members. */

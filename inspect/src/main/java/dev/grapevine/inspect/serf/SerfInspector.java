@@ -178,7 +178,9 @@ public final class SerfInspector implements SnapshotSource {
 
     /** Returns every member that some response lists, with the status that the evidence supports. */
     private Map<String, SerfState.Member> merge(SerfState primary, Responses<SerfState> responses) {
-        List<SerfState> states = new ArrayList<>(List.of(primary));
+        List<SerfState> credible = SerfHealth.credible(responses.byName());
+        List<SerfState> states = new ArrayList<>(credible); // the first decides about a member that was not asked
+        states.add(primary);
         states.addAll(responses.byName().values());
         Map<String, SerfState.Member> merged = new TreeMap<>();
         for (SerfState state : states)
@@ -194,7 +196,10 @@ public final class SerfInspector implements SnapshotSource {
             if (own != null) return Objects.requireNonNull(own.members().get(name));
             SerfState.Member listed = complete(name, member);
             return responses.errors().containsKey(name)
-                    ? new SerfState.Member(statusOfSilent(name, states), listed.address(), listed.tags())
+                    ? new SerfState.Member(
+                            statusOfSilent(name, states, credible.isEmpty() ? states : credible),
+                            listed.address(),
+                            listed.tags())
                     : listed;
         });
         return merged;
@@ -218,9 +223,10 @@ public final class SerfInspector implements SnapshotSource {
     }
 
     /** Returns the status of a member that does not respond. That others list it as alive may be out of date. */
-    private static String statusOfSilent(String name, List<SerfState> states) {
-        for (String status : List.of("left", "failed", "suspect"))
-            if (states.stream().anyMatch(state -> state.statusOf(name).equals(status))) return status;
+    private static String statusOfSilent(String name, List<SerfState> states, List<SerfState> credible) {
+        if (states.stream().anyMatch(state -> state.statusOf(name).equals("left"))) return "left";
+        for (String status : List.of("failed", "suspect"))
+            if (credible.stream().anyMatch(state -> state.statusOf(name).equals(status))) return status;
         return "unknown";
     }
 

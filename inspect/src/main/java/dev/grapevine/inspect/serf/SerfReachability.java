@@ -92,20 +92,25 @@ final class SerfReachability {
     }
 
     /** @param responses by relay and target */
-    private static Condition judge(Set<String> alive, Map<String, Map<String, Message>> responses) {
+    static Condition judge(Set<String> alive, Map<String, Map<String, Message>> responses) {
         Set<String> unproven = new TreeSet<>(alive);
         Map<String, List<String>> nacks = new TreeMap<>();
         responses.forEach((relay, byTarget) -> byTarget.forEach((target, response) -> {
             if (response instanceof Message.Ack) unproven.removeAll(List.of(relay, target));
             else nacks.computeIfAbsent(target, absent -> new ArrayList<>()).add(relay);
         }));
-        List<String> cutOff = unproven.stream().filter(nacks::containsKey).toList();
+        // A nack from a relay that nobody reaches either shows a broken path, but not at which end.
+        List<String> unreached = unproven.stream().filter(nacks::containsKey).toList();
+        List<String> cutOff = unreached.stream()
+                .filter(target -> !unreached.containsAll(nacks.getOrDefault(target, List.of())))
+                .toList();
         List<String> links = new ArrayList<>();
         nacks.forEach((target, relays) -> {
             for (String relay : relays)
                 if (!cutOff.contains(target) && !cutOff.contains(relay)) links.add("from " + relay + " to " + target);
         });
         unproven.removeAll(nacks.keySet());
+        nacks.values().forEach(unproven::removeAll); // a nack is a response too
 
         Condition.Builder udp = new Condition.Builder("udp", "the members reach each other over UDP");
         if (!cutOff.isEmpty())

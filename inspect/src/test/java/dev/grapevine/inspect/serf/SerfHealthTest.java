@@ -29,6 +29,25 @@ class SerfHealthTest {
         assertThat(views.evidence()).isEqualTo("c responds, but is unknown in the view of b");
     }
 
+    private static SerfState suspects(String... names) {
+        Map<String, SerfState.Member> members =
+                new TreeMap<>(sees(1, "a", "b", "c", "d").members());
+        for (String name : names) members.put(name, member("suspect", 1, Map.of()));
+        return new SerfState(1, members, List.of());
+    }
+
+    @Test
+    void aDisagreementIsBlamedOnTheNodeThatDisagreesWithMost() {
+        assertThat(SerfHealth.views(new TreeMap<>(
+                                Map.of("a", suspects("d"), "b", suspects("d"), "c", suspects(), "d", suspects("a"))))
+                        .evidence())
+                .isEqualTo("d responds, but is suspect in the view of a");
+        assertThat(SerfHealth.views(new TreeMap<>(
+                                Map.of("a", suspects(), "b", suspects(), "c", suspects(), "d", suspects("a", "b"))))
+                        .evidence())
+                .isEqualTo("d does not list a, b as alive, although they respond");
+    }
+
     @Test
     void oneNameAtTwoAddressesIsNotHealthy() {
         Condition views = SerfHealth.views(Map.of("a", sees(1, "a", "b"), "b", sees(2, "a", "b")));

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,6 +77,32 @@ class SerfInspectorIT {
                     .extracting(InspectionSnapshot.MemberInfo::name)
                     .containsExactly("a");
         }
+    }
+
+    @Test
+    void aNodeThatIsCutOffDoesNotMakeSuspectsOfThoseThatTheInspectorCannotAsk() throws Exception {
+        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        try (ServerSocket healthy = new ServerSocket(0, 100, loopback);
+                ServerSocket cutOff = new ServerSocket(0, 100, loopback)) {
+            NodeState hidden = new NodeState("hidden", Bytes.of(loopback.getAddress()), 1, null, 1, 0, null);
+            NodeState odd = alive("odd", cutOff);
+            List<NodeState> others = List.of(alive("a", healthy), alive("b", healthy), hidden);
+            respond(
+                    healthy,
+                    Stream.concat(others.stream(), Stream.of(suspect(odd))).toList());
+            respond(
+                    cutOff,
+                    Stream.concat(others.stream().map(SerfInspectorIT::suspect), Stream.of(odd))
+                            .toList());
+
+            assertThat(inspector(cutOff).snapshot().members())
+                    .extracting(member -> member.name() + " " + member.status())
+                    .containsExactly("a alive", "b alive", "hidden unknown", "odd alive");
+        }
+    }
+
+    private static NodeState suspect(NodeState node) {
+        return new NodeState(node.name(), node.addr(), node.port(), null, 1, 1, null);
     }
 
     private static NodeState alive(String name, ServerSocket server) {
