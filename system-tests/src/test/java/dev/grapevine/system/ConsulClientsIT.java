@@ -173,7 +173,10 @@ class ConsulClientsIT {
         }
     }
 
-    /** The application runs beside a third agent, which is then killed: DNS must drop it within 3 s (docs/reference/agent.md). */
+    /**
+     * The application runs beside a third agent, which is then killed. It is the last instance of its service, so DNS keeps it
+     * until it is critical (docs/reference/agent.md). {@code HostFailureDetectionTest} measures how long that takes.
+     */
     @ParameterizedTest(name = "Spring Boot {0}")
     @CsvSource({"3.5.16, web, 4.3.0", "4.2.0, webmvc, 5.1.0"})
     void springCloudConsul(String boot, String web, String cloud) throws Exception {
@@ -217,8 +220,8 @@ class ConsulClientsIT {
                 application.awaitOutput("^refreshed \\[color]");
 
                 victim.process.handle().destroyForcibly();
-                await().atMost(Duration.ofSeconds(3))
-                        .until(() -> agent.lookUp("shop").isEmpty());
+                agent.awaitBody("/v1/health/state/critical", "\"Node\":\"victim\",\"CheckID\":\"serfHealth\"");
+                assertThat(agent.lookUp("shop")).isEmpty();
             }
         }
     }
