@@ -132,8 +132,9 @@ class SerfOutageDrillIT {
         assertThat(inspect(1, 1, "--probe-tcp"))
                 .contains("is degraded: no node has exchanged its state with n5 over TCP");
 
-        // The clocks are far apart now, which must not hinder queries or a leave.
-        assertThat(agents.getLast().run(REAL, "reachability").status()).isZero();
+        // The clocks are far apart now, which must not hinder queries or a leave. Serf's gossip of a single query may
+        // miss a member in any cluster.
+        within(LIMIT).until(() -> agents.getLast().run(REAL, "reachability").status() == 0);
         assertThat(agents.getLast().run(REAL, "leave").status()).isZero();
         agents.getFirst().awaitStatus("n5", "left", LIMIT);
     }
