@@ -3,6 +3,7 @@ package dev.grapevine.serf.agent;
 import static dev.grapevine.serf.agent.SerfProcess.Kind.OURS;
 import static dev.grapevine.serf.agent.SerfProcess.Kind.REAL;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -54,7 +55,8 @@ class PartitionIT {
         }
         fixture.network.heal(left, right);
         for (SerfProcess agent : all) agent.awaitAlive(4);
-        assertThat(all.get(3).run(REAL, "reachability").status()).isZero();
+        // With this profile an agent passes a query on only twice, so a single one may miss a member.
+        await().atMost(TIMEOUT).until(() -> all.get(3).run(REAL, "reachability").status() == 0);
     }
 
     @ParameterizedTest(name = "alone {0}")
