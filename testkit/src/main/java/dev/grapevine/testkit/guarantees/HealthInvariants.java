@@ -76,8 +76,18 @@ final class HealthInvariants {
                 RpcWorkload.AskOwner.class,
                 RpcWorkload.AskOwner::ring,
                 Set.of(Feature.RPC, Feature.RINGS));
-        List<RingInvariants.Owned> keys = new ArrayList<>(RingInvariants.leased(history));
-        keys.addAll(RingInvariants.keys(history, RingWorkload.OPEN));
+        Predicate<Alarms> namesRings = names(Set.of(Feature.RINGS, Feature.ARBITER, Feature.COORDINATION));
+        checkGaps(history, checks, RingInvariants.leased(history), namesRings);
+        // These keys wait for failure detection, which is slow by design on a node that hardly any other answers.
+        checkGaps(
+                history,
+                checks,
+                RingInvariants.keys(history, RingWorkload.OPEN),
+                namesRings.or(alarms -> !alarms.isCurrent()));
+    }
+
+    private static void checkGaps(
+            History history, Checks checks, List<RingInvariants.Owned> keys, Predicate<Alarms> isReport) {
         for (RingInvariants.Owned key : keys)
             for (Period gap : Tenure.gaps(key.tenures(), history.now()))
                 for (double next = gap.from() + DETECTION;
@@ -87,7 +97,7 @@ final class HealthInvariants {
                     if (Quorums.participants(history, at).stream()
                             .anyMatch(instance -> instance.wasAwake(at - DETECTION, at + lag(at - gap.from()))))
                         checks.require(
-                                isReported(history, Set.of(Feature.RINGS, Feature.ARBITER, Feature.COORDINATION), at),
+                                isReported(history, isReport, at),
                                 at,
                                 key.resource(),
                                 () -> key.resource() + " has had no owner for 30 s, and nobody reports that");
@@ -140,8 +150,16 @@ final class HealthInvariants {
         return 1 + seconds / 50;
     }
 
-    /** Looks at the samples just before and after a time. */
+    private static Predicate<Alarms> names(Set<Feature> features) {
+        return alarms -> alarms.kinds().stream().anyMatch(kind -> features.contains(kind.feature()));
+    }
+
     static boolean isReported(History history, Set<Feature> features, double at) {
+        return isReported(history, names(features), at);
+    }
+
+    /** Looks at the samples just before and after a time. */
+    private static boolean isReported(History history, Predicate<Alarms> isReport, double at) {
         double changedAt = history.disturbances(0, at).stream()
                 .mapToDouble(fault -> fault.to() <= at ? fault.to() : fault.from())
                 .max()
@@ -151,7 +169,7 @@ final class HealthInvariants {
         for (Event<Alarms> alarms : history.events(Alarms.class)) {
             if (alarms.at() > until) break;
             if (alarms.instance().endedAt() < at) continue;
-            boolean names = alarms.fact().kinds().stream().anyMatch(kind -> features.contains(kind.feature()));
+            boolean names = isReport.test(alarms.fact());
             if (alarms.at() <= at || names) reports.put(alarms.instance(), names);
         }
         return reports.containsValue(true);
