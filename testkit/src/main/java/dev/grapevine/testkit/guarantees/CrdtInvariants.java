@@ -9,6 +9,7 @@ import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
+import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -111,7 +112,8 @@ final class CrdtInvariants {
                 Call<Login> shown = logins.get(end.fact().get(session));
                 boolean isUndone = shown != null
                         && (shown.operation().value().equals(logout.operation().value())
-                                || precedes(history, shown, logout));
+                                || precedes(history, shown, logout)
+                                        && !Excuse.LATE_WRITE.applies(checks, outwaited(history, shown, logout)));
                 checks.require(
                         !isUndone || ColdStarts.excusesSetAside(history, checks),
                         logout.invokedAt(),
@@ -133,6 +135,18 @@ final class CrdtInvariants {
                         told.fact().session(),
                         () -> value + " has returned to " + told.instance());
         }
+    }
+
+    /** Returns whether a write first reached a node that was ready only when a delete could have been forgotten. */
+    private static boolean outwaited(History history, Call<Login> login, Call<Logout> logout) {
+        double forgottenAt =
+                logout.invokedAt() + ColdStarts.CLOCK_RATE * history.setup().maxSeparation();
+        Map<Instance, Double> arrivals = new HashMap<>();
+        for (Event<SessionWorkload.Told> told : history.events(SessionWorkload.Told.class))
+            if (told.fact().value().equals(login.operation().value())) arrivals.putIfAbsent(told.instance(), told.at());
+        return arrivals.entrySet().stream()
+                .anyMatch(arrival ->
+                        arrival.getValue() > forgottenAt && arrival.getKey().readyAt() < arrival.getValue());
     }
 
     private static void deletesSpareLaterWrites(History history, Checks checks) {

@@ -112,10 +112,10 @@ final class ExpiryInvariants {
                                     .distinct()
                                     .count()
                             > 1
-                    || history.instances().stream()
-                            .anyMatch(other -> {
- double seenBy = lastAlone(history, other, gone.at()) - TAKEOVER_SECONDS;
- return seenBy >= from && latestClock(history, other, from, seenBy) >= deadline; });
+                    || history.instances().stream().anyMatch(other -> {
+                        double seenBy = lastAlone(history, other, gone.at()) - TAKEOVER_SECONDS;
+                        return seenBy >= from && latestClock(history, other, from, seenBy) >= deadline;
+                    });
             checks.require(
                     isDue || ColdStarts.excusesSetAside(history, checks),
                     gone.at(),

@@ -114,6 +114,17 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A node that was alone for three times maxSeparation meets a newcomer, and both then meet the deleter. */
+    @Test
+    @Tag("nightly")
+    void aWriteThatOutwaitsADeleteIsExcused() {
+        var report = new Checker()
+                .replay(
+                        "seed=4436109 members=3 registers sessions database-seeds early-reaping short-separation arbiter tls slow-replication endless-load settle(0,0,0) partition-with-churn(3.171,469.01,2) partition-with-churn(11.912,155,3) partition-with-churn(422.105,35.002,4)");
+        report.assertPassed();
+        assertThat(report.excuses()).containsKey("late-write");
+    }
+
     @Test
     void eachInvariantIsASentenceOfThePage() throws IOException {
         List<String> names = new ArrayList<>(List.of(Guarantees.NO_EXCEPTION));
