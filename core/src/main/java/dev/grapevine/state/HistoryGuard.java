@@ -31,6 +31,7 @@ final class HistoryGuard {
     private final SizeLimit limit;
     private final Consumer<Address> exchange;
     private final Runnable newGeneration;
+    private final List<Origin> earlierOrigins = new ArrayList<>(0); // of this process, before it had joined a history
     private long resumedMillis;
     private long behindMillis; // when it last lacked state after a start, or for an overflow; 0 once it has caught up
     private @Nullable Address source; // the last peer that had what it lacks
@@ -191,7 +192,10 @@ final class HistoryGuard {
 
     /** Must precede the renumbering of this node's writes. */
     void beforeNewGeneration() {
-        if (awaitsGeneration == null) return;
+        if (awaitsGeneration == null) {
+            if (hasJustStarted()) earlierOrigins.add(context.sharedOrigin);
+            return;
+        }
         setAside(awaitsGeneration);
         waits.onSetAside(context.sharedOrigin);
         awaitsGeneration = null;
@@ -200,11 +204,15 @@ final class HistoryGuard {
     /** The other side cannot have forgotten a process that started lately, on a side that has not met it since. */
     private boolean isKept(OriginLog log, Lineage peer) {
         if (!log.origin.shared()) return true;
-        boolean hasJustStarted = (resumedMillis != 0 || checkpoints.horizon().cluster() == 0)
-                && context.nowNanos < context.settings.maxSeparationNanos();
-        return hasJustStarted
+        return hasJustStarted()
                 && (log.origin.equals(context.sharedOrigin)
+                        || earlierOrigins.contains(log.origin)
                         || log.startedMillis > Horizon.millisOf(peer.horizon().id()));
+    }
+
+    private boolean hasJustStarted() {
+        return (resumedMillis != 0 || checkpoints.horizon().cluster() == 0)
+                && context.nowNanos < context.settings.maxSeparationNanos();
     }
 
     private void setAside(Lineage peer) {

@@ -521,6 +521,35 @@ class SeparationTest {
                 .anyMatch(line -> line.contains("tokens") && line.contains("set aside"));
     }
 
+    /** It first joins another newcomer, and hears only later of its predecessor, whose generation it has to exceed. */
+    @Test
+    @Tag("slow")
+    void aNewcomerWhoseClockIsBehindKeepsWhatItWroteUnderItsFirstGeneration() {
+        cluster.settings(i -> Grapevine.builder("n" + i).maxSeparation(ofMinutes(1)));
+        cluster.seedProvider(self ->
+                cluster.up().stream().map(node -> node.address().toString()).toList());
+        cluster.awaitJoined();
+        map(1).put("kept", "replicated");
+        cluster.runFor(ofMinutes(3));
+        cluster.crash(3);
+        cluster.crash(4);
+        Fault partition = cluster.partition(3, 4);
+        cluster.simulation().setWallOffset(cluster.host(3), -ofHours(1).toMillis());
+        cluster.start(3);
+        cluster.start(4);
+        map(3).put("early", "v");
+        counter(3).add(1);
+        cluster.runFor(ofSeconds(3));
+        assertThat(map(4).get("early")).hasValue("v");
+
+        partition.heal();
+        cluster.runFor(ofSeconds(30));
+
+        assertThat(nodesThatSetAside()).isEmpty();
+        assertThat(map(1).get("early")).hasValue("v");
+        assertThat(counter(1).value()).isOne();
+    }
+
     @Test
     @Tag("slow")
     void aNewcomerKeepsItsFirstWritesThoughTheClocksWereAhead() {
