@@ -55,6 +55,11 @@ record Acks(TopicContext context, FlowControl flow) {
         context.send(to, new TopicMessage.Ack(List.of(acked(log, to, log.contiguousUpTo(), selective))));
     }
 
+    /** Acks only the batch {@code number} of a publisher that this node has nothing of. */
+    void ackWithoutLog(long publisher, Address to, long number) {
+        context.send(to, new TopicMessage.Ack(List.of(new Acked(publisher, 0, List.of(number), 0, List.of()))));
+    }
+
     /** Sends the parent a window update if it needs one. */
     void updateParent(PublisherLog log) {
         Address parent = log.parent;

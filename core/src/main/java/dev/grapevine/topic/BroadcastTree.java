@@ -80,8 +80,16 @@ final class BroadcastTree {
             if (log != null) acks.ackNow(log, from, number);
             return null;
         }
+        if (log == null && context.isLocal(publisher)) return null; // forged in this node's name
+        if (isUnusable && (log == null || !log.hasSeen(number) && !log.local)) {
+            // Likewise. The sender then leaves it to this node to ask again.
+            if (log != null) acks.ackNow(log, from, number);
+            else acks.ackWithoutLog(key, from, number);
+            if (publisher.guarantee().isReliable())
+                gapRepair.addMissing(new BatchId(key, number), from, TopicContext.RESUME_NANOS);
+            return null;
+        }
         if (log == null) {
-            if (isUnusable || context.isLocal(publisher)) return null; // the latter is forged in this node's name
             if (payload.requested() && publishedNanos <= context.evictedBeforeNanos)
                 return null; // may have been delivered before its log was evicted
             log = open(publisher, number, publishedNanos, from);
@@ -96,10 +104,9 @@ final class BroadcastTree {
             acks.onReceived(log, from, data);
             return null;
         }
-        if (isUnusable
-                || log.isReliable()
-                        && log.contiguousUpTo() > 0
-                        && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) return null;
+        if (log.isReliable()
+                && log.contiguousUpTo() > 0
+                && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) return null;
         if (requested) CoverageProbe.BATCH_REPAIRED.hit();
         if (requested) gapRepair.onResponse(log, number, from);
         if (requested && precedesStart(log, number, publishedNanos)) {

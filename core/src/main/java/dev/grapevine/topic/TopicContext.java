@@ -27,7 +27,7 @@ final class TopicContext {
     private static final int MAX_DELAY_MULTIPLE =
             5; // upper limit on the multiple of the delay that is added to a timeout
     // A choice: ample to read what the sockets have buffered. New messages look old meanwhile.
-    private static final long RESUME_NANOS = 1_000_000_000L;
+    static final long RESUME_NANOS = 1_000_000_000L;
     private static final int PROBES_KEPT = 16;
     static final int LOSS_CONFIRMATIONS = 3;
     // The shortest time between two sweeps, which is the shortest retention.
