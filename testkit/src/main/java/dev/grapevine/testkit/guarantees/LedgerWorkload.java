@@ -125,8 +125,11 @@ final class LedgerWorkload implements Workload {
                 .thenAccept(result -> {
                     if (instance.history().setup().has(Option.REAL_PROCESSES)) return;
                     Set<String> holders = new TreeSet<>();
-                    for (Instance other : instance.history().running())
-                        if (map(other).get(key).isPresent()) holders.add(other.name());
+                    // A process can be killed between its ack and the call of its listeners.
+                    for (Instance other : instance.history().instances())
+                        if ((other.isRunning()
+                                        || other.hasNode() && result.members().contains(other.name()))
+                                && map(other).get(key).isPresent()) holders.add(other.name());
                     instance.record(new Replicated(
                             key,
                             reach,

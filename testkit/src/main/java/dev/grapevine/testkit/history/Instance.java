@@ -68,6 +68,11 @@ public final class Instance {
         return node;
     }
 
+    /** Returns whether {@link #node} is still there, as it is until the next process starts on its host. */
+    public boolean hasNode() {
+        return node != null;
+    }
+
     /** Returns the history that this process is part of. */
     public History history() {
         return history;
