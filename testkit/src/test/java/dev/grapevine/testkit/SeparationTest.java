@@ -552,6 +552,28 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
+    void newcomersWhoseClocksAreBehindDoNotOutvoteTheOnlyHolder() {
+        start(ofMinutes(1));
+        stop(3, 4, 5);
+        cluster.runFor(ofMinutes(3));
+        stop(0, 1);
+        Fault partition = cluster.partition(2);
+        for (int node = 0; node < 2; node++) {
+            cluster.simulation().setWallOffset(cluster.host(node), -ofHours(1).toMillis());
+            cluster.start(node);
+        }
+        cluster.await(cluster.node(0).initialSync(ofMinutes(2)));
+        cluster.await(cluster.await(map(0).put("apart", "v")).replicatedToAll());
+
+        partition.heal();
+        cluster.runFor(ofMinutes(1));
+
+        assertThat(nodesThatSetAside()).isEmpty();
+        for (int node = 0; node < 3; node++) assertThat(map(node).asMap()).containsOnlyKeys("kept", "mallory", "apart");
+    }
+
+    @Test
+    @Tag("slow")
     void aNewcomerKeepsItsFirstWritesThoughTheClocksWereAhead() {
         start(ofMinutes(1));
         for (int node = 0; node < 6; node++)
