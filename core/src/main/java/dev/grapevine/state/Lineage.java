@@ -26,7 +26,10 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean i
      * part of the other's. That must not have forgotten anything since.
      */
     boolean canJoin(Lineage other) {
-        if (isNew() && other.horizon.hasForgotten() && other.resumedMillis == 0) return true;
+        if (isNew()
+                && horizon.cluster() != other.horizon.cluster()
+                && other.horizon.hasForgotten()
+                && other.resumedMillis == 0) return true;
         return !horizon.hasForgotten()
                 && other.horizon.cluster() != 0
                 && horizon.foundedMillis() > Horizon.millisOf(other.horizon.checkpoint())
@@ -36,7 +39,7 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean i
 
     /** A side that runs writes checkpoints, so one without any has only just begun, whatever its wall clock said. */
     private boolean isNew() {
-        return horizon.cluster() != 0 && !horizon.hasForgotten() && passed.isEmpty() && resumedMillis == 0;
+        return horizon.cluster() != 0 && !horizon.hasForgotten() && passed.isEmpty() && resumedMillis == 0 && !isBehind;
     }
 
     /** Two that were founded apart are one installation only if they meet while they run, and not by way of a disk. */
