@@ -51,7 +51,11 @@ final class BroadcastTree {
 
     // ---- payloads
 
-    /** Handles a received batch. Returns its log, or null if the batch was not new. */
+    /**
+     * Handles a received batch. Returns its log, or null if the batch was not new. One that is dropped is acked too, unless it
+     * is too far ahead. Otherwise it would fill the sender's window and count as in transit, so that nothing after it is
+     * requested.
+     */
     @Nullable
     PublisherLog onPayload(Address from, TopicMessage.Payload payload) {
         Batch data = payload.batch();
@@ -62,7 +66,8 @@ final class BroadcastTree {
         PublisherLog log = context.logs.get(key);
         PublisherId publisher = log == null ? payload.publisher() : log.publisher;
         if (publisher == null) { // the log was evicted; the response carries the publisher id
-            context.send(from, new TopicMessage.Want(key, number, number, false));
+            acks.ackWithoutLog(key, from, number);
+            gapRepair.requestAgain(new BatchId(key, number), from, false);
             return null;
         }
         // All copies expire together, or old batches would circulate indefinitely.
@@ -75,14 +80,12 @@ final class BroadcastTree {
         if (isGone && publisher.guarantee().isReliable()) { // all earlier batches have expired too
             gapRepair.onGone(
                     from, new TopicMessage.Gone(publisher, data.end(), payload.ageMillis(), 0, data.topicEnds()));
-            // Or it would fill the sender's window, and count as in transit, so that nothing after it is requested.
             log = context.logs.get(key);
             if (log != null) acks.ackNow(log, from, number);
             return null;
         }
         if (log == null && context.isLocal(publisher)) return null; // forged in this node's name
         if (isUnusable && (log == null || !log.hasSeen(number) && !log.local)) {
-            // Likewise. The sender then leaves it to this node to ask again.
             if (log != null) acks.ackNow(log, from, number);
             else acks.ackWithoutLog(key, from, number);
             if (publisher.guarantee().isReliable())
@@ -90,8 +93,10 @@ final class BroadcastTree {
             return null;
         }
         if (log == null) {
-            if (payload.requested() && publishedNanos <= context.evictedBeforeNanos)
+            if (payload.requested() && publishedNanos <= context.evictedBeforeNanos) {
+                acks.ackWithoutLog(key, from, number);
                 return null; // may have been delivered before its log was evicted
+            }
             log = open(publisher, number, publishedNanos, from);
         }
         boolean requested = payload.requested();

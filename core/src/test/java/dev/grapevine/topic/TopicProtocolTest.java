@@ -269,9 +269,12 @@ class TopicProtocolTest {
         assertThat(receive(B, payload(2, 0), 5 * MS)).contains(send(C, second));
         assertThat(receive(B, payload(3, 0), 5 * MS + 1))
                 .contains(send(C, new Payload(KEY, null, 1, 0, false, Batches.single(3, BYTES))));
-        // A node that has evicted the log sends a request, and the response carries the publisher id.
+        // A node that has evicted the log ends the transit and sends a request, and the response carries the publisher
+        // id.
         assertThat(receive(B, new Payload(7, null, 1, 0, false, Batches.single(2, BYTES)), 6 * MS))
-                .containsExactly(send(B, new Want(7, 2, 2, false)));
+                .containsExactly(
+                        send(B, new TopicMessage.Ack(List.of(new TopicMessage.Acked(7, 0, List.of(2L), 0, List.of())))),
+                        send(B, new Want(7, 2, 2, false)));
     }
 
     @Test
