@@ -138,7 +138,7 @@ record Backfill(TopicContext context) {
 
     /** Returns null once its process has ended. A failed one may only be cut off, and is asked until the batch expires. */
     private @Nullable Address publisher(PublisherLog log, PublisherLog.Retained batch) {
-        boolean mayWait = batch.publishedNanos >= context.joinedNanos; // an older batch would delay readiness
+        boolean mayWait = batch.publishedByNanos() >= context.joinedNanos; // an older batch would delay readiness
 
         Member member = context.node().member(log.publisher.origin());
         boolean isRunning = member != null

@@ -141,6 +141,7 @@ final class BroadcastTree {
         long previousHighest = log.highest;
         PublisherLog.Retained batch =
                 new PublisherLog.Retained(data, hops, from, !requested, publishedNanos, context.nowNanos);
+        batch.queuedNanos = context.maxQueuedNanos();
         if (missing != null) for (Address announcer : missing.announcers) batch.addHolder(announcer);
         Invariant.check(!log.local, "a publisher's own log takes no batch from a peer");
         store.retain(log, batch);

@@ -165,7 +165,7 @@ final class MessageStore {
             } else if (log.isReliable()) {
                 log.skippedUpTo = Math.max(log.skippedUpTo, number);
                 context.publishLost(
-                        log.publisher, run.topic(), run.firstSequence(), run.lastSequence(), batch.publishedNanos);
+                        log.publisher, run.topic(), run.firstSequence(), run.lastSequence(), batch.publishedByNanos());
             }
         }
         if (isFiltered)
@@ -194,8 +194,8 @@ final class MessageStore {
      */
     private void skipGapUpTo(PublisherLog log, Position last) {
         PublisherLog.Retained next = log.retained.get(last.number() + 1);
-        if (next != null && next.publishedNanos < context.joinedNanos)
-            skipFromBeforeJoin(log, last, List.of(), next.publishedNanos);
+        if (next != null && next.publishedByNanos() < context.joinedNanos)
+            skipFromBeforeJoin(log, last, List.of(), next.publishedByNanos());
         else reportLostUpTo(log, last, List.of(), context.nowNanos);
     }
 

@@ -28,6 +28,7 @@ final class PublisherLog {
         final long receivedNanos;
         private @Nullable List<Address> holders; // peers known to have it, besides what their links record
         long suspendedNanos; // upper bound of host suspend time since then
+        long queuedNanos; // the part of its age that is a guess: after a pause, it may have waited in a socket
 
         Retained(Batch data, int hops, Address from, boolean pushed, long publishedNanos, long receivedNanos) {
             this.data = data;
@@ -36,6 +37,11 @@ final class PublisherLog {
             this.pushed = pushed;
             this.publishedNanos = publishedNanos;
             this.receivedNanos = receivedNanos;
+        }
+
+        /** Returns when it was published at the latest. That decides whether a node should have had it. */
+        long publishedByNanos() {
+            return publishedNanos + queuedNanos;
         }
 
         void addHolder(Address peer) {
@@ -274,7 +280,7 @@ final class PublisherLog {
     /** Returns a time by which the missing batches up to {@code last} had been published: that of the next retained one. */
     long missingPublishedByNanos(Position last) {
         Map.Entry<Long, Retained> next = retained.higherEntry(lastMissingUpTo(last));
-        return next == null ? context.nowNanos : next.getValue().publishedNanos;
+        return next == null ? context.nowNanos : next.getValue().publishedByNanos();
     }
 
     /** Skips all missing batches up to {@code last}, of which a peer may know where topics end. */

@@ -1,6 +1,8 @@
 package dev.grapevine.testkit;
 
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Topic;
@@ -9,6 +11,7 @@ import dev.grapevine.core.Guarantee;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,6 +22,28 @@ class TopicPauseTest {
 
     private Topic<byte[]> topic(int node) {
         return cluster.node(node).topic("t", Codec.BYTES, new TopicOptions(Guarantee.FIFO, ofSeconds(5)));
+    }
+
+    /** The second message looks as old as the pause plus its own age, which is from before the node joined. */
+    @Test
+    void aNodeThatPausesJustAfterItsJoinMissesNothingSilently() {
+        cluster.awaitJoined();
+        List<Long> accounted = new ArrayList<>();
+        topic(1).onMessage(message -> accounted.add(message.sequence()));
+        topic(1).onLost(loss -> accounted.add(1L));
+        cluster.runFor(ofMillis(100));
+
+        cluster.pause(1);
+        Fault partition = cluster.partition(1);
+        topic(0).publish(new byte[1]);
+        cluster.runFor(ofMillis(1_700));
+        topic(0).publish(new byte[2]);
+        cluster.runFor(ofMillis(1_500));
+        partition.heal();
+        cluster.resume(1);
+        cluster.runFor(ofSeconds(30));
+
+        assertThat(accounted).containsExactly(1L, 2L);
     }
 
     @ParameterizedTest(name = "it knows the publisher: {0}")
