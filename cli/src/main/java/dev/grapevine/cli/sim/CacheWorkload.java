@@ -50,7 +50,7 @@ final class CacheWorkload implements Workload {
         return !writer.isRunning()
                 && at < writer.endedAt() + EXPIRY_AFTER_SILENCE
                 && history.had(update.at(), update.at(), Cause.PARTITION, Cause.NETWORK)
-                && history.lastHealthy(writer.endedAt()) < update.at();
+                && history.lastHealthy(writer.endedAt()) <= update.at();
     }
 
     @Override
