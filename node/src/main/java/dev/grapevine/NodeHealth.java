@@ -65,6 +65,8 @@ public record NodeHealth(List<Reason> reasons, Duration staleness, boolean isRea
         STATE_LAGGING(Feature.STATE, "grapevine doctor ADDRESS"),
         /** Half of the members or more have failed, so no write reaches a quorum. An isolated node does not add this. */
         QUORUM_LOST(Feature.STATE, "grapevine members --addr ADDRESS"),
+        /** For 20 s there have been members that do not respond, and yet are listed as live and may own keys. An isolated node does not add this. */
+        MEMBERS_UNRESPONSIVE(Feature.MEMBERSHIP, "grapevine members --addr ADDRESS"),
         /** Writes, or waits for replication or for the initial sync, have mostly failed for 20 s. */
         REPLICATION_FAILING(Feature.STATE, "grapevine health --all --addr ADDRESS"),
         /** Writes to the data directory fail, or one has taken 20 s. */

@@ -38,6 +38,7 @@ final class LocalHealth {
     private long degradedNanos = Long.MIN_VALUE / 2;
     private long lastDelayNanos = Long.MIN_VALUE / 2;
     private long lastPauseNanos = Long.MIN_VALUE / 2;
+    private long lastFailureNanos = Long.MIN_VALUE / 2;
     private long lastRefutationNanos = Long.MIN_VALUE / 2;
     private long refutationsExpireNanos; // when the leaky bucket of refutations is empty
     private int directAcks;
@@ -84,6 +85,7 @@ final class LocalHealth {
     void onProbeFailed(boolean routine, int missingNacks, boolean refused) {
         failedProbes++;
         if (!routine || refused) return;
+        lastFailureNanos = context.nowNanos;
         increment(missingNacks);
         if (missingNacks > 0) markDegraded();
     }
@@ -172,7 +174,7 @@ final class LocalHealth {
      * instead of not at all, as they would in a partition. The node then slows down the work that can wait.
      */
     boolean isOverloaded() {
-        return hasHighScore() && context.nowNanos - lastDelayNanos < 2 * scale(context.settings.probeIntervalNanos());
+        return hasHighScore() && isRecent(lastDelayNanos);
     }
 
     /**
@@ -186,9 +188,19 @@ final class LocalHealth {
         return (int) Math.max(0, recent - TOLERATED_REFUTATIONS);
     }
 
+    /** Returns whether probes keep failing while the score is high, so that each takes long. */
+    boolean areProbesFailing() {
+        return hasHighScore() && isRecent(lastFailureNanos);
+    }
+
+    /** Returns whether a time lies within the last two probes. */
+    private boolean isRecent(long nanos) {
+        return context.nowNanos - nanos < 2 * scale(context.settings.probeIntervalNanos());
+    }
+
     /** Returns whether this process has recently been paused or starved. */
     boolean isShortOfCpu() {
-        return context.nowNanos - lastPauseNanos < 2 * scale(context.settings.probeIntervalNanos());
+        return isRecent(lastPauseNanos);
     }
 
     /** Returns whether this node is overloaded, or frequent refutations suggest that others are. */

@@ -458,6 +458,11 @@ public final class Membership {
         return context.health.score();
     }
 
+    /** Returns whether dead members may be listed as live: there are suspects, or so many probes fail that suspicions lag. */
+    public boolean hasUnresponsiveMembers() {
+        return context.table.suspects() > 0 || context.health.areProbesFailing();
+    }
+
     /** Returns whether the cluster seems overloaded or this node unhealthy, so that silence says little and extra traffic does harm. */
     public boolean isCongested() {
         return context.table.size() > LocalHealth.MAX_MEMBERS_WITHOUT_OVERLOAD

@@ -9,6 +9,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Status;
+import dev.grapevine.membership.Member;
 import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.List;
@@ -86,6 +87,22 @@ class NodeHealthTest {
             assertThat(cluster.nodes())
                     .allSatisfy(node -> assertThat(node.health().reasons()).isEmpty());
         }
+    }
+
+    /** Two survivors confirm each other's state now and then, and take a minute to declare the others failed. */
+    @GrapevineTest(nodes = 12, seeds = 3)
+    void theSurvivorsOfAMassFailureSaySoWhileTheyListDeadNodesAsLive(SimulatedCluster cluster) {
+        cluster.runFor(ofSeconds(30));
+        for (int index = 2; index < 12; index++) cluster.powerOff(index);
+        cluster.runFor(ofSeconds(30));
+        while (cluster.node(0).members().stream().filter(Member::isLive).count() > 2) {
+            assertThat(cluster.node(0).health().reasons())
+                    .extracting(NodeHealth.Reason::kind)
+                    .containsAnyOf(Kind.MEMBERS_UNRESPONSIVE, Kind.QUORUM_LOST, Kind.ISOLATED);
+            cluster.runFor(ofSeconds(1));
+        }
+        cluster.eventually(
+                "the reason ends", ofSeconds(20), () -> !cluster.node(0).health().has(Kind.MEMBERS_UNRESPONSIVE));
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)

@@ -13,7 +13,7 @@ const STOPS_A_NODE = ['CLOSED', 'EVENT_LOOP_STALLED', 'NAME_CONFLICT', 'NOT_JOIN
   'REPLICATION_FAILING', 'DISK_FAILING', 'BACKING_STORE_FAILING', 'COLLECTION_FULL', 'TOPIC_STALLED', 'RPC_FAILING'];
 
 /** The features and kinds of reasons that are about work which the nodes share, and not about the node that reports them. */
-const SHARED = ['COORDINATION', 'RINGS', 'ARBITER', 'TOPICS', 'RPC', 'QUORUM_LOST', 'REPLICATION_FAILING', 'COLLECTION_FULL'];
+const SHARED = ['COORDINATION', 'RINGS', 'ARBITER', 'TOPICS', 'RPC', 'MEMBERS_UNRESPONSIVE', 'QUORUM_LOST', 'REPLICATION_FAILING', 'COLLECTION_FULL'];
 
 /** Each feature depends on those before it, so its faults may be their consequences. A kind that is listed has its own place. */
 const CAUSES_FIRST = ['NODE', 'DISK', 'CERTIFICATES', 'NETWORK', 'SEEDS', 'MEMBERSHIP', 'QUORUM_LOST', 'ARBITER', 'RINGS', 'STATE', 'REPLICATION_FAILING',

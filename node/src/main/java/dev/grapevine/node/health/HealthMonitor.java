@@ -41,6 +41,7 @@ public final class HealthMonitor {
     private static final Set<Kind> LOGGED = EnumSet.of(
             Kind.EVENT_LOOP_STALLED,
             Kind.QUORUM_LOST,
+            Kind.MEMBERS_UNRESPONSIVE,
             Kind.REPLICATION_FAILING,
             Kind.DISK_FAILING,
             Kind.BACKING_STORE_FAILING,

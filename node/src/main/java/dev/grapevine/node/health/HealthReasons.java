@@ -40,6 +40,10 @@ public final class HealthReasons {
             Kind.ISOLATED,
             "it was declared failed repeatedly, and rejoins once it has been steady for a while: look for pauses and packet loss");
 
+    static final Reason MEMBERS_UNRESPONSIVE = of(
+            Kind.MEMBERS_UNRESPONSIVE,
+            "some members do not respond, but are not yet declared failed and may still own keys: start them or repair the network");
+
     static final Reason MISSED = of(
             Kind.MESSAGES_LOST,
             "this node may have lost messages that are no longer tracked, because it was away for too long, or because topicBufferBytes is too small for so many publishers: reload what depends on them");

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,7 @@ public final class MachineHealth {
     private volatile boolean hasSynced;
     private volatile ProbeTotals probes = ProbeTotals.NONE;
     private volatile long currentAsOfNanos;
+    private volatile long unresponsiveSinceNanos = Long.MAX_VALUE;
     private volatile @Nullable Minority minority;
     private volatile @Nullable Member conflicting;
     private volatile @Nullable Reason disconnected;
@@ -181,6 +183,9 @@ public final class MachineHealth {
         if (membership.self() != self) self = membership.self();
         if (membership.probeTotals() != probes) probes = membership.probeTotals();
         if (!hasSynced) hasSynced = machine.isReady();
+        long sinceNanos =
+                membership.hasUnresponsiveMembers() ? Math.min(unresponsiveSinceNanos, machine.nowNanos()) : Long.MAX_VALUE;
+        if (sinceNanos != unresponsiveSinceNanos) unresponsiveSinceNanos = sinceNanos;
         updateQuorum(membership);
         if (holder != conflicting) conflicting = holder;
         if (reason != disconnected) disconnected = reason;
@@ -251,7 +256,8 @@ public final class MachineHealth {
         if (HealthReasons.NOT_JOINED.equals(reason)) reason = HealthReasons.notJoined(providerProblems.get());
         String refused = refusal;
         if (reason != null) reasons.add(refused.isEmpty() ? reason : new Reason(reason.kind(), List.of(), refused));
-
+        else if (unresponsiveSinceNanos <= nowNanos - TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS))
+            reasons.add(HealthReasons.MEMBERS_UNRESPONSIVE);
         if (stalenessNanos >= laggingAfterNanos) reasons.add(HealthReasons.lagging(stalenessNanos));
         Minority side = minority;
         if (side != null) reasons.add(side.reason());

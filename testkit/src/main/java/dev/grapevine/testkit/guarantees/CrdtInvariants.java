@@ -137,7 +137,7 @@ final class CrdtInvariants {
         }
     }
 
-    /** Returns whether a write first reached a node that was ready only when a delete could have been forgotten. */
+    /** Returns whether several separations kept a write from a ready node until a delete could have been forgotten. */
     private static boolean outwaited(History history, Call<Login> login, Call<Logout> logout) {
         double forgottenAt =
                 logout.invokedAt() + ColdStarts.CLOCK_RATE * history.setup().maxSeparation();
@@ -146,7 +146,16 @@ final class CrdtInvariants {
             if (told.fact().value().equals(login.operation().value())) arrivals.putIfAbsent(told.instance(), told.at());
         return arrivals.entrySet().stream()
                 .anyMatch(arrival ->
-                        arrival.getValue() > forgottenAt && arrival.getKey().readyAt() < arrival.getValue());
+                        arrival.getValue() > forgottenAt && arrival.getKey().readyAt() < arrival.getValue()
+                        && separations(history, login.invokedAt(), arrival.getValue()) > 1);
+    }
+
+    private static long separations(History history, double from, double to) {
+        Set<Cause> separating =
+                Set.of(Cause.PARTITION, Cause.NETWORK, Cause.CREDENTIALS, Cause.PAUSE, Cause.CRASH, Cause.LEAVE);
+        return history.disturbances(from, to).stream()
+                .filter(fault -> separating.contains(fault.cause()))
+                .count();
     }
 
     private static void deletesSpareLaterWrites(History history, Checks checks) {

@@ -83,7 +83,7 @@ final class HealthInvariants {
                 history,
                 checks,
                 RingInvariants.keys(history, RingWorkload.OPEN),
-                namesRings.or(alarms -> !alarms.isCurrent()));
+                namesRings.or(names(Set.of(Feature.MEMBERSHIP))).or(alarms -> alarms.kinds().contains(Kind.QUORUM_LOST)));
     }
 
     private static void checkGaps(
