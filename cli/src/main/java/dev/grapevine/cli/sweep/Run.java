@@ -99,7 +99,11 @@ public record Run(String source, String scenarioText, Map<String, String> settin
         Object value = outcome.metrics().get(path[0]);
         if (value instanceof Map<?, ?> group) {
             boolean hasNoTimes = Integer.valueOf(0).equals(group.get("count")) && !name.endsWith(".count");
-            if (!hasNoTimes) return String.valueOf(Objects.requireNonNullElse(group.get(path[1]), 0));
+            // The times of what did happen would flatter settings under which the rest never did.
+            boolean isPartial = !name.endsWith(".count")
+                    && !path[0].equals("detectionFirstSeconds")
+                    && wasAwaited(outcome.metrics(), path[0]);
+            if (!hasNoTimes && !isPartial) return String.valueOf(Objects.requireNonNullElse(group.get(path[1]), 0));
         } else if (value != null) return String.valueOf(value);
         return wasAwaited(outcome.metrics(), path[0]) ? NEVER : "";
     }

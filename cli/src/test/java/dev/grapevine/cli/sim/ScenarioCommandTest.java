@@ -239,6 +239,17 @@ class ScenarioCommandTest {
     }
 
     @Test
+    void oneCrashThatIsDetectedDoesNotHideAnotherThatIsNot() throws IOException {
+        String sweep = sweepFile("""
+                set { duration = 20s, faults = [{ kind = crash, at = 5s, hosts = 1 }, { kind = power-off, at = 19900ms, hosts = 1 }] }
+                metrics = [detectionAllSeconds.max, detectionAllSeconds.count]
+                """);
+
+        assertThat(run("sweep", sweep)).isZero();
+        assertThat(out.toString()).containsPattern("never +1");
+    }
+
+    @Test
     void aRunThatEndsBeforeTheTrafficHasSettledDoesNotMeasureIt() throws IOException {
         run("run", file("nodes = 3, duration = 3s"), "--seed", "1");
         assertThat(out.toString()).containsPattern("after the last start +not measured");
