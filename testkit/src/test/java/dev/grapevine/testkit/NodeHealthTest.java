@@ -102,7 +102,9 @@ class NodeHealthTest {
             cluster.runFor(ofSeconds(1));
         }
         cluster.eventually(
-                "the reason ends", ofSeconds(20), () -> !cluster.node(0).health().has(Kind.MEMBERS_UNRESPONSIVE));
+                "the reason ends",
+                ofSeconds(20),
+                () -> !cluster.node(0).health().has(Kind.MEMBERS_UNRESPONSIVE));
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)

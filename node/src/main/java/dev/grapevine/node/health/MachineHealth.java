@@ -183,8 +183,9 @@ public final class MachineHealth {
         if (membership.self() != self) self = membership.self();
         if (membership.probeTotals() != probes) probes = membership.probeTotals();
         if (!hasSynced) hasSynced = machine.isReady();
-        long sinceNanos =
-                membership.hasUnresponsiveMembers() ? Math.min(unresponsiveSinceNanos, machine.nowNanos()) : Long.MAX_VALUE;
+        long sinceNanos = membership.hasUnresponsiveMembers()
+                ? Math.min(unresponsiveSinceNanos, machine.nowNanos())
+                : Long.MAX_VALUE;
         if (sinceNanos != unresponsiveSinceNanos) unresponsiveSinceNanos = sinceNanos;
         updateQuorum(membership);
         if (holder != conflicting) conflicting = holder;

@@ -145,8 +145,8 @@ final class CrdtInvariants {
         for (Event<SessionWorkload.Told> told : history.events(SessionWorkload.Told.class))
             if (told.fact().value().equals(login.operation().value())) arrivals.putIfAbsent(told.instance(), told.at());
         return arrivals.entrySet().stream()
-                .anyMatch(arrival ->
-                        arrival.getValue() > forgottenAt && arrival.getKey().readyAt() < arrival.getValue()
+                .anyMatch(arrival -> arrival.getValue() > forgottenAt
+                        && arrival.getKey().readyAt() < arrival.getValue()
                         && separations(history, login.invokedAt(), arrival.getValue()) > 1);
     }
 

@@ -83,7 +83,9 @@ final class HealthInvariants {
                 history,
                 checks,
                 RingInvariants.keys(history, RingWorkload.OPEN),
-                namesRings.or(names(Set.of(Feature.MEMBERSHIP))).or(alarms -> alarms.kinds().contains(Kind.QUORUM_LOST)));
+                namesRings
+                        .or(names(Set.of(Feature.MEMBERSHIP)))
+                        .or(alarms -> alarms.kinds().contains(Kind.QUORUM_LOST)));
     }
 
     private static void checkGaps(
