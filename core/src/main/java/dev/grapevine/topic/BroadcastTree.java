@@ -63,6 +63,7 @@ final class BroadcastTree {
         long key = payload.key();
         long number = data.number();
         long publishedNanos = context.publishedNanos(payload.ageMillis());
+        long publishedByNanos = context.nowNanos - payload.minAgeMillis() * 1_000_000L;
         PublisherLog log = context.logs.get(key);
         PublisherId publisher = log == null ? payload.publisher() : log.publisher;
         if (publisher == null) { // the log was evicted; the response carries the publisher id
@@ -75,11 +76,11 @@ final class BroadcastTree {
         // After a long pause its age would be a guess, which other members would adopt. A later copy has the true one.
         boolean isUnusable =
                 expired || publisher.guarantee().isReliable() && context.maxQueuedNanos() > TopicProtocol.CUT_OFF_NANOS;
-        // Only the age that the sender reports proves a loss. A response that aged in a local queue is requested again.
-        boolean isGone = payload.ageMillis() * 1_000_000L >= publisher.windowNanos();
+        // Only the age that is no guess proves a loss. A response that aged in a local queue is requested again.
+        boolean isGone = context.nowNanos - publishedByNanos >= publisher.windowNanos();
         if (isGone && publisher.guarantee().isReliable()) { // all earlier batches have expired too
             gapRepair.onGone(
-                    from, new TopicMessage.Gone(publisher, data.end(), payload.ageMillis(), 0, data.topicEnds()));
+                    from, new TopicMessage.Gone(publisher, data.end(), payload.minAgeMillis(), 0, data.topicEnds()));
             log = context.logs.get(key);
             if (log != null) acks.ackNow(log, from, number);
             return null;
@@ -114,9 +115,9 @@ final class BroadcastTree {
                 && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) return null;
         if (requested) CoverageProbe.BATCH_REPAIRED.hit();
         if (requested) gapRepair.onResponse(log, number, from);
-        if (requested && precedesStart(log, number, publishedNanos)) {
+        if (requested && precedesStart(log, number, publishedNanos, publishedByNanos)) {
             // A member that asks for it learns this age, by which it tells a loss from a batch before its own time.
-            log.onEvicted(publishedNanos, 0);
+            log.onEvicted(publishedByNanos, 0);
             log.newestNanos = Math.max(log.newestNanos, publishedNanos);
             store.skip(log, data.end(), data.topicEnds()); // batches from before this node joined are not a loss
             acks.onReceived(log, from, data);
@@ -141,7 +142,7 @@ final class BroadcastTree {
         long previousHighest = log.highest;
         PublisherLog.Retained batch =
                 new PublisherLog.Retained(data, hops, from, !requested, publishedNanos, context.nowNanos);
-        batch.queuedNanos = context.maxQueuedNanos();
+        batch.guessedNanos = publishedByNanos - publishedNanos;
         if (missing != null) for (Address announcer : missing.announcers) batch.addHolder(announcer);
         Invariant.check(!log.local, "a publisher's own log takes no batch from a peer");
         store.retain(log, batch);
@@ -164,10 +165,9 @@ final class BroadcastTree {
     }
 
     /** Returns whether a batch is older than those that this node should deliver. */
-    private boolean precedesStart(PublisherLog log, long number, long publishedNanos) {
+    private boolean precedesStart(PublisherLog log, long number, long publishedNanos, long publishedByNanos) {
         if (publishedNanos <= log.sinceNanos) return true;
-        // After a pause, its age includes a wait in a local queue that it may not have had.
-        if (publishedNanos + context.maxQueuedNanos() >= context.joinedNanos) return false;
+        if (publishedByNanos >= context.joinedNanos) return false;
         if (!log.isReliable()) return true;
         // If a newcomer began with one that is about to expire, the next could be gone before it arrives.
         long windowNanos = log.publisher.windowNanos();

@@ -94,7 +94,7 @@ final class MessageStore {
             deliver(log, number);
         }
         log.remove(evicted.data);
-        log.onEvicted(evicted.publishedNanos, evicted.suspendedNanos);
+        log.onEvicted(evicted.publishedByNanos(), evicted.suspendedNanos);
         retainedBytes -= evicted.data.weight();
     }
 

@@ -28,7 +28,7 @@ final class PublisherLog {
         final long receivedNanos;
         private @Nullable List<Address> holders; // peers known to have it, besides what their links record
         long suspendedNanos; // upper bound of host suspend time since then
-        long queuedNanos; // the part of its age that is a guess: after a pause, it may have waited in a socket
+        long guessedNanos; // the part of its age on arrival that was a guess, by this node or an earlier one
 
         Retained(Batch data, int hops, Address from, boolean pushed, long publishedNanos, long receivedNanos) {
             this.data = data;
@@ -41,7 +41,7 @@ final class PublisherLog {
 
         /** Returns when it was published at the latest. That decides whether a node should have had it. */
         long publishedByNanos() {
-            return publishedNanos + queuedNanos;
+            return publishedNanos + guessedNanos;
         }
 
         void addHolder(Address peer) {
@@ -127,7 +127,7 @@ final class PublisherLog {
     final long sinceNanos; // older batches may have been delivered before this log was last evicted
     long newestNanos; // when the newest batch was published
     long suspendedNanos; // upper bound of host suspend time since then
-    long evictedNanos; // when the newest evicted batch was published
+    long evictedNanos; // when the newest evicted batch was published, at the latest
     long evictedSuspendedNanos; // upper bound of its holders' suspend time since then
 
     @Nullable

@@ -116,8 +116,9 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         PublisherLog.Link treeLink = isRequested ? null : log.linkOrNull(link.address);
         PublisherId publisher = treeLink != null && treeLink.hasAcked() ? null : log.publisher;
         int age = context.ageMillis(batch.publishedNanos - batch.suspendedNanos);
-        Payload payload =
-                new Payload(log.key, publisher, batch.hops, age, isRequested, new Batch(batch.data.end(), runs));
+        int guessed = (int) Math.min(age, (batch.guessedNanos + batch.suspendedNanos) / 1_000_000);
+        Payload payload = new Payload(
+                log.key, publisher, batch.hops, age, guessed, isRequested, new Batch(batch.data.end(), runs));
         boolean isReliable = context.send(link.address, payload, link.isStreaming(log.key, context.nowNanos));
         long transitNanos =
                 (isRequested ? context.settings.requestTimeoutNanos() : context.settings.ackDelayNanos()) / 2;

@@ -35,20 +35,40 @@ public sealed interface TopicMessage extends Encodable {
      * @param key of the publisher
      * @param publisher null if the receiver has acked earlier batches and so knows it
      * @param hops links from the publisher to the sender
-     * @param ageMillis time since publication
+     * @param ageMillis time since publication, at most
+     * @param guessedMillis the part of that which is a guess, because a node on its way was paused or may have been suspended
      * @param requested whether the receiver requested it; otherwise it was pushed along the tree
      */
-    record Payload(long key, @Nullable PublisherId publisher, int hops, int ageMillis, boolean requested, Batch batch)
+    record Payload(
+            long key,
+            @Nullable PublisherId publisher,
+            int hops,
+            int ageMillis,
+            int guessedMillis,
+            boolean requested,
+            Batch batch)
             implements TopicMessage {
+        Payload(long key, @Nullable PublisherId publisher, int hops, int ageMillis, boolean requested, Batch batch) {
+            this(key, publisher, hops, ageMillis, 0, requested, batch);
+        }
+
+        /** Returns the time since publication, at least. */
+        int minAgeMillis() {
+            return ageMillis - guessedMillis;
+        }
+
         @Override
         public Payload visitBody(Fields f) {
-            int flags = f.u8((requested ? 1 : 0) | (publisher == null ? 2 : 0), 0, 3);
+            int flags = f.u8((requested ? 1 : 0) | (publisher == null ? 2 : 0) | (guessedMillis > 0 ? 4 : 0), 0, 7);
             PublisherId from = publisher == null || (flags & 2) != 0 ? null : publisher.visitFields(f);
             long visitedKey = from == null ? f.i64(key) : f.isReading() ? from.key() : key;
             int visitedHops = f.varint(hops, 0, MAX_HOPS);
             int age = f.varint(ageMillis, 0, Integer.MAX_VALUE);
+            int guessed = (flags & 4) == 0 ? 0 : f.varint(guessedMillis, 0, age);
             Batch visited = batch.visitFields(f);
-            return f.isReading() ? new Payload(visitedKey, from, visitedHops, age, (flags & 1) != 0, visited) : this;
+            return f.isReading()
+                    ? new Payload(visitedKey, from, visitedHops, age, guessed, (flags & 1) != 0, visited)
+                    : this;
         }
     }
 

@@ -33,6 +33,7 @@ public class TopicMessageTest {
                     PUBLISHER,
                     255,
                     Integer.MAX_VALUE,
+                    3_000,
                     true,
                     Batches.single(TopicMessage.MAX_NUMBER, new byte[] {1, 2, 3})),
             new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 1, 7, false, Batch.after(Batches.end(2), FILTERED)),

@@ -46,6 +46,39 @@ class TopicPauseTest {
         assertThat(accounted).containsExactly(1L, 2L);
     }
 
+    /** The paused node cannot tell how long a message has waited, and is the only one from which the newcomer hears of it. */
+    @ParameterizedTest(name = "it resumes {0} ms after the second message")
+    @ValueSource(ints = {100, 1_000, 2_000})
+    void aNewcomerMissesNothingSilentlyBehindANodeThatHasPaused(int millis) {
+        cluster.awaitJoined();
+        topic(1).onMessage(message -> {});
+        cluster.runFor(ofSeconds(5));
+        cluster.pause(1);
+        cluster.runFor(ofMillis(500));
+        cluster.add();
+        List<Long> accounted = new ArrayList<>();
+        topic(2).onMessage(message -> accounted.add(message.sequence()));
+        topic(2).onLost(loss -> accounted.add(1L));
+        cluster.runFor(ofMillis(300));
+
+        Fault partition = cluster.partition(0);
+        topic(0).publish(new byte[1]);
+        cluster.runFor(ofMillis(100));
+        partition.heal();
+        Fault cut = cluster.partition(2);
+        topic(0).publish(new byte[2]);
+        cluster.runFor(ofMillis(20));
+        Fault away = cluster.partition(0);
+        cut.heal();
+        cluster.runFor(ofMillis(millis));
+        cluster.resume(1);
+        cluster.runFor(ofSeconds(15));
+        away.heal();
+        cluster.runFor(ofSeconds(40));
+
+        assertThat(accounted).containsExactlyInAnyOrder(1L, 2L);
+    }
+
     @ParameterizedTest(name = "it knows the publisher: {0}")
     @ValueSource(booleans = {false, true})
     void aLargeMessageThatWasDroppedIsFetchedAgainAndHoldsUpNoOther(boolean isKnown) {
