@@ -21,6 +21,7 @@ public class TopicBenchmark extends Microbenchmark {
             SOURCE,
             3,
             2,
+            0,
             false,
             new Batch(
                     new Position(1_000, 1_000, 384_000, -1),
