@@ -155,7 +155,8 @@ final class Quorums {
     /** Members that have met, but still waited for their seeds, know nothing of a ring once they have reaped each other. */
     private static boolean haveReapedBeforeAnyRingRan(History history, double since, double at) {
         return at - since >= ColdStarts.CLOCK_RATE * history.setup().reapFailedAfter()
-                && history.events(Claims.Holds.class).stream().noneMatch(holds -> holds.at() <= since);
+                && history.events(Claims.Holds.class).stream()
+                        .noneMatch(holds -> holds.at() <= since && holds.fact().token() != Claims.NO_TOKEN);
     }
 
     private static boolean mayHaveMissedTheRing(History history, Instance newcomer) {

@@ -114,6 +114,17 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Four nodes of a ring of three split and forget each other while they wait for a seed. Only a ring without a quorum had run. */
+    @Test
+    @Tag("nightly")
+    void twoFirstStartsAfterReapingAreExcused() {
+        var report = new Checker()
+                .replay(
+                        "seed=4615097 members=4 rings new-addresses long-cold-start early-reaping three-voters bursts light-load crash-on-event(0,5.705,1) partition(3.972,1.733,2) settle(0,0,0) partition(2.011,17.965,4)");
+        report.assertPassed();
+        assertThat(report.excuses()).containsKey("second-cold-start");
+    }
+
     /** A node that was alone for three times maxSeparation meets a newcomer, and both then meet the deleter. */
     @Test
     @Tag("nightly")
