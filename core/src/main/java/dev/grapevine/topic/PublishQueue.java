@@ -95,6 +95,9 @@ final class PublishQueue {
         LocalLog local = locals.get(key);
         if (local != null && context.logs.get(local.log.key) == local.log) return local;
         if (local != null) context.generation++; // its log was evicted, but peers may remember the numbers
+        // An earlier process whose clock was ahead may have used this generation.
+        while (context.logs.containsKey(
+                key.withGeneration(context.generation, false).key())) context.generation++;
         PublisherId publisher = key.withGeneration(
                 context.generation, context.generation != firstGeneration && next.firstSequence() != 0);
         local = new LocalLog(store.open(publisher, context.nowNanos), context.nowNanos);

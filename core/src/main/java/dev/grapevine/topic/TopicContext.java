@@ -155,9 +155,9 @@ final class TopicContext {
         return node;
     }
 
-    /** Returns whether this process is the publisher. Earlier processes of this node count as remote. */
+    /** Returns whether this process is the publisher. Earlier processes of this node count as remote, whatever their clocks said. */
     boolean isLocal(PublisherId publisher) {
-        return publisher.origin().equals(self) && publisher.generation() >= generation;
+        return publisher.origin().equals(self) && publisher.generation() == generation;
     }
 
     /** Returns how many members must lack a message before it is reported as lost. */

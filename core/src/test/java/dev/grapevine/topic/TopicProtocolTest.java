@@ -16,6 +16,7 @@ import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.topic.TopicCommand.Published;
 import dev.grapevine.topic.TopicMessage.Ack;
 import dev.grapevine.topic.TopicMessage.Acked;
@@ -378,6 +379,15 @@ class TopicProtocolTest {
         assertThat(receive(D, Batches.gone(REMOTE, Batches.end(9), 61_000, 0), 2 * MINUTE))
                 .contains(lost(REMOTE, 2, 9, 59_000 * MS));
         assertThat(receive(B, payload(10, 0), 2 * MINUTE)).contains(delivered(REMOTE, 10, B, 2 * MINUTE));
+    }
+
+    /** The clock went back between the two starts, and the members that knew the earlier process have been replaced. */
+    @Test
+    void aMessageOfAnEarlierProcessWithAHigherGenerationIsDeliveredAndCompletesTheSync() {
+        PublisherId earlier = LOCAL.withGeneration(5_000, false);
+
+        assertThat(receive(B, pushed(earlier, 1), 0)).contains(delivered(earlier, 1, B, 0));
+        assertThat(node.contains(new SequenceRange(earlier.key(), 1, 1))).isTrue();
     }
 
     @Test
