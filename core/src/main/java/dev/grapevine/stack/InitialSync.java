@@ -437,8 +437,8 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 || !possiblyInSync.isEmpty()
                 || wait.targets.values().stream().anyMatch(Target::knowsInSyncMember))
             return "no member that is in sync can be reached";
-        if (context.isAwaitingSeeds()) return "no member is in sync yet, and some seeds have not responded";
-
+        if (context.isAwaitingSeeds() || !context.coldStartWaitReason().isEmpty())
+            return "no member is in sync yet, and some seeds have not responded";
         return 2L * context.liveMembers() > context.freshSnapshot().members().size()
                 ? null
                 : "most members failed before they responded; if they are gone for good, remove them with grapevine force-leave";

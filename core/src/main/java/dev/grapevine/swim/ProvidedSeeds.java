@@ -102,17 +102,16 @@ final class ProvidedSeeds {
 
     // Once a node has assumed a cold start, it does not take that back.
     private void checkReadySeeds() {
-        hasUnjoinedReadySeed =
-                isStarting(context.nowNanos) && ready.stream().anyMatch(name -> isUnjoined(addresses(name)));
+        hasUnjoinedReadySeed = isStarting(context.nowNanos) && listsUnreachableReadyPeer();
     }
 
     private boolean isStarting(long nowNanos) {
         return (nowNanos < awaitUntilNanos || hasUnjoinedReadySeed) && isSilent();
     }
 
-    /** Returns whether this node waits, however long it takes, for a seed that serves traffic. */
-    boolean awaitsReadySeed() {
-        return hasUnjoinedReadySeed;
+    /** Returns whether a peer that serves traffic is no live member. It may have been one, and have been reaped. */
+    boolean listsUnreachableReadyPeer() {
+        return ready.stream().anyMatch(name -> isUnjoined(addresses(name)));
     }
 
     /** Waits at least until this time, if it still waits for the seed at this address. Returns whether it does. */

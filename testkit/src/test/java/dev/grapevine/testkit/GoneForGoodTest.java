@@ -3,6 +3,7 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Ring;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -179,6 +181,31 @@ class GoneForGoodTest {
         cluster.partition(0, 1, 2);
         assertNoColdStartUntilTheOldPodsStop(
                 List.of(cluster.add(), cluster.add()), "lists ready peers that do not answer");
+    }
+
+    @Test
+    void aNewcomerThatHasReapedItsReadyPeersDoesNotBecomeReadyWithoutTheirData() {
+        List<String> ready = addresses(cluster.nodes());
+        cluster.seedProvider(
+                provider(() -> new Listing(addresses(cluster.up()), ready, SeedProvider.Coverage.ALL_MEMBERS)));
+        cluster.settings(index -> Grapevine.builder("node-" + index).reapFailedAfter(Duration.ofSeconds(10)));
+        cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k", new byte[1_000_000]);
+        run(10);
+        cluster.dropTcp(0, 1, 2); // so that the value takes a while
+        Grapevine newcomer = cluster.add();
+        CompletableFuture<Void> synced = newcomer.initialSync(Duration.ofMinutes(10));
+        cluster.runUntil(() -> newcomer.members().size() == 4, Duration.ofSeconds(30));
+        Fault partition = cluster.partition(3);
+
+        run(120);
+        assertThat(newcomer.members())
+                .filteredOn(member -> member.status() == Status.LEFT)
+                .hasSize(3);
+        assertThat(synced).isNotDone();
+        assertThat(newcomer.health().reasons().getFirst().message()).contains("lists ready peers that do not answer");
+        partition.heal();
+        synced.join();
+        assertThat(newcomer.state().lwwMap("m", Codec.BYTES).get("k")).isPresent();
     }
 
     private void assertNoColdStartUntilTheOldPodsStop(List<Grapevine> newcomers, String reason) {

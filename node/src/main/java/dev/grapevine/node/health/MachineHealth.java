@@ -205,8 +205,8 @@ public final class MachineHealth {
     }
 
     private @Nullable Reason disconnected(Membership membership) {
-        String waitReason = membership.coldStartWaitReason();
-        if (!waitReason.isEmpty() && machine.lacksInSyncPeer()) return HealthReasons.noColdStart(waitReason);
+        String waitReason = machine.lacksInSyncPeer() ? membership.coldStartWaitReason() : "";
+        if (!waitReason.isEmpty()) return HealthReasons.noColdStart(waitReason);
         if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
         if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
         if (membership.isJoining()) return HealthReasons.NOT_JOINED;
