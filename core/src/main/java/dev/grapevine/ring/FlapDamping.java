@@ -26,6 +26,7 @@ final class FlapDamping {
     private long unsteadyUntilNanos;
     private long suppressedUntilNanos;
     private RingMembers counted = RingMembers.NONE;
+    private Configuration countedIn = Configuration.NONE;
     private boolean othersSuffice; // among those
 
     void onPause(long pauseNanos, long nowNanos) {
@@ -34,16 +35,17 @@ final class FlapDamping {
 
     /**
      * Returns whether this node should own nothing for now.
-     *
-     * @param losses see {@link OwnershipStrategy#flaps}
      */
     @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
-    boolean isSuppressed(int losses, RingMembers members, RingContext context) {
-        if (losses != seenLosses) onFlap(context.nowNanos());
-        seenLosses = losses;
+    boolean isSuppressed(OwnershipStrategy ownership, RingMembers members, RingContext context) {
+        if (ownership.flaps() != seenLosses) onFlap(context.nowNanos());
+        seenLosses = ownership.flaps();
         if (context.nowNanos() >= suppressedUntilNanos) return false;
-        if (members != counted) othersSuffice = othersSuffice(members, context.selfName());
+        Configuration configuration = ownership.configuration();
+        if (members != counted || configuration != countedIn)
+            othersSuffice = othersSuffice(members, configuration, context.selfName());
         counted = members;
+        countedIn = configuration;
         return othersSuffice;
     }
 
@@ -69,11 +71,17 @@ final class FlapDamping {
     }
 
     /** If most members flap, the cause is not theirs, and the rest must not get all keys. */
-    private static boolean othersSuffice(RingMembers members, String self) {
-        long willing = members.live().stream()
+    private static boolean othersSuffice(RingMembers members, Configuration configuration, String self) {
+        // A member that was evicted owns nothing, and may be listed as live for minutes more.
+        List<RingMembers.Live> present = members.live().stream()
+                .filter(live -> configuration.epoch() == 0
+                        || configuration.indexOf(live.name()) >= 0
+                        || live.name().equals(self))
+                .toList();
+        long willing = present.stream()
                 .filter(live -> RingMembers.weight(live.member()) > 0)
                 .count();
-        long steadyOwners = members.live().stream()
+        long steadyOwners = present.stream()
                 .filter(live -> live.ring().weight() > 0
                         && !live.ring().isUnsteady()
                         && !live.name().equals(self))

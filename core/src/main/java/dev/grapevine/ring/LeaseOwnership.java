@@ -404,6 +404,11 @@ final class LeaseOwnership implements OwnershipStrategy {
     }
 
     @Override
+    public Configuration configuration() {
+        return configuration;
+    }
+
+    @Override
     public int announcedWeight() {
         return participation instanceof TakingPart(int weight) ? weight : ABSENT;
     }

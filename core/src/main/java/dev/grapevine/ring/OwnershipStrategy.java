@@ -46,6 +46,11 @@ sealed interface OwnershipStrategy permits LeaseOwnership, ClaimOwnership {
     /** Returns how often this node has lost all its keys because it was silent. */
     int flaps();
 
+    /** Returns the latest configuration that this node knows; none in a ring without a quorum. */
+    default Configuration configuration() {
+        return Configuration.NONE;
+    }
+
     /** Does whatever is due, after any input. */
     void advance(Goal goal, RingMembers members, RingContext context);
 

@@ -101,7 +101,7 @@ final class RingInstance {
     @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
     void advance(RingContext context, Consumer<Event> events) {
         boolean wasSuppressed = isSuppressed;
-        isSuppressed = damping.isSuppressed(ownership.flaps(), members, context);
+        isSuppressed = damping.isSuppressed(ownership, members, context);
         isUnsteady = damping.isUnsteady(context.nowNanos());
         if (self != context.node().self() || isSuppressed != wasSuppressed) {
             self = context.node().self();

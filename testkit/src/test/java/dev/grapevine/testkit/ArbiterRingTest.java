@@ -34,6 +34,23 @@ class ArbiterRingTest extends RingWithArbiter {
         assertThat(tokensOf(survivor)).containsAllEntriesOf(before);
     }
 
+    /** It takes half a minute to declare three nodes failed when none answers. */
+    @Test
+    void aSurvivorThatHasGivenUpItsKeysForFlappingTakesAllWhenTheOthersAreEvicted() {
+        start(4, 1);
+        run(30);
+        for (int flap = 0; flap < 3; flap++) {
+            cluster.pause(0);
+            run(6);
+            cluster.resume(0);
+            run(10);
+        }
+        assertThat(keysOf(0)).isZero();
+
+        for (int i = 1; i < 4; i++) cluster.powerOff(i);
+        assertOwnedWithin(6);
+    }
+
     @Test
     @Tag("slow")
     void membersWithoutAVoteKeepTheirLeasesWhenAllVotersCrash() {
