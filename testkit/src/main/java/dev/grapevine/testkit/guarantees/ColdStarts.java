@@ -49,8 +49,10 @@ final class ColdStarts {
         if (peers.stream().anyMatch(peer -> peer.readyAt() < at)) return false;
         double since = peers.stream().mapToDouble(Instance::startedAt).reduce(self.startedAt(), Math::min);
         boolean knowsReadyPods = history.setup().hasFullListing() && !history.had(since, at, Cause.SEEDS_OUTAGE);
-        return history.had(since, at, Cause.UNLISTED_PODS)
-                || !knowsReadyPods && at - since >= CLOCK_RATE * history.setup().coldStartTimeout();
+        // A peer that has answered and then failed is awaited until it is reaped, which may be sooner.
+        double timeout =
+                Math.min(history.setup().coldStartTimeout(), history.setup().reapFailedAfter());
+        return history.had(since, at, Cause.UNLISTED_PODS) || !knowsReadyPods && at - since >= CLOCK_RATE * timeout;
     }
 
     /** Returns whether a member has reported that it dropped state which was older than the history of its peers. */

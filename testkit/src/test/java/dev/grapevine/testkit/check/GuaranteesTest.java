@@ -125,6 +125,17 @@ class GuaranteesTest {
         assertThat(report.excuses()).containsKey("second-cold-start");
     }
 
+    /** A newcomer is cut off during its sync, and reaps its only peer before the cold start timeout has passed. */
+    @Test
+    @Tag("nightly")
+    void aColdStartAfterReapingIsExcusedIfTheListingDoesNotSayWhoIsReady() {
+        var report = new Checker()
+                .replay(
+                        "seed=4655835 members=2 ledger registers rings kubernetes plain-listing early-reaping slow-replication large-values settle(0,0,0) restart(4.702,880.17,2) stuck-pods(380.274,210,3) partition-on-event(500.093,40.644,4) settle(0,0,0) seeds-outage(0.39,40.907,6) partition-with-churn(12.876,41.159,7) partition-on-event(31.228,7.897,8) partition-with-churn(1.789,45.8,9)");
+        report.assertPassed();
+        assertThat(report.excuses()).containsKey("cold-start");
+    }
+
     /** A node that was alone for three times maxSeparation meets a newcomer, and both then meet the deleter. */
     @Test
     @Tag("nightly")
