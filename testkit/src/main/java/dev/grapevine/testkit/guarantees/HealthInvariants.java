@@ -187,7 +187,7 @@ final class HealthInvariants {
                     () -> alarms.instance() + " reports " + alarms.fact().messages());
         for (Event<FinalHealth> report : Values.finalReads(history, FinalHealth.class)) {
             Optional<Reason> untrue = report.fact().reasons().stream()
-                    .filter(reason -> !isTrue(history, report, reason))
+                    .filter(reason -> !isTrue(history, checks, report, reason))
                     .findFirst();
             checks.require(
                     untrue.isEmpty(),
@@ -198,7 +198,7 @@ final class HealthInvariants {
         }
     }
 
-    private static boolean isTrue(History history, Event<FinalHealth> report, Reason reason) {
+    private static boolean isTrue(History history, Checks checks, Event<FinalHealth> report, Reason reason) {
         List<Instance> peers = history.running().stream()
                 .filter(peer -> peer != report.instance())
                 .toList();
@@ -222,7 +222,8 @@ final class HealthInvariants {
         if (reason.kind() == Kind.SEPARATION_SHORTENED) return SeparationInvariants.mayLackMemory(history);
         // It lasts until the job's next success. A group that has stopped starts no run, and wrong clocks delay them.
         if (reason.kind() == Kind.JOB_FAILING)
-            return reason.affected().equals(List.of(JobWorkload.NIGHTLY)) && JobInvariants.mayHaveFailed(history)
+            return reason.affected().equals(List.of(JobWorkload.NIGHTLY))
+                            && JobInvariants.mayHaveFailed(history, checks)
                     || history.had(0, report.at(), Cause.CLOCK)
                     || mayHaveStopped(history, report.at() - History.SETTLING);
         if (reason.kind() == Kind.DEFINITIONS_DIFFER) return RateLimitWorkload.mayDiffer(history, report.at());

@@ -355,10 +355,12 @@ final class JobInvariants {
     }
 
     /** Returns whether the last run of the job that is triggered may not have succeeded. */
-    static boolean mayHaveFailed(History history) {
+    static boolean mayHaveFailed(History history, Checks checks) {
         List<Event<Begins>> runs = runs(history, JobWorkload.NIGHTLY);
         double since = runs.isEmpty() ? 0 : runs.getLast().at();
         return !runs.isEmpty() && outcome(ends(history, JobWorkload.NIGHTLY), runs.getLast()) != Outcome.DONE
-                || history.disturbances(since, history.now()).stream().anyMatch(fault -> fault.cause() != Cause.START);
+                || history.disturbances(since, history.now()).stream().anyMatch(fault -> fault.cause() != Cause.START)
+                // A holder of its lock in a second ring takes the run for lost.
+                || Quorums.excusesTwoOwners(history, checks, since);
     }
 }

@@ -136,6 +136,16 @@ class GuaranteesTest {
         assertThat(report.excuses()).containsKey("cold-start");
     }
 
+    /** Two rings have started in a partition. When they meet, one records the other's run as lost, although it succeeds. */
+    @Test
+    @Tag("nightly")
+    void aRunThatASecondRingTakesForLostIsExcused() {
+        new Checker()
+                .replay(
+                        "seed=4665894 members=4 counters jobs disks staggered-start three-voters one-ring tcp-only light-load full-stop(0,5.831,1)")
+                .assertPassed();
+    }
+
     /** A node that was alone for three times maxSeparation meets a newcomer, and both then meet the deleter. */
     @Test
     @Tag("nightly")
