@@ -151,7 +151,9 @@ final class WriteQueue {
         if (bytes != null && !isAccepted) checkLimits(write, origin, seen, bytes);
         if (bytes == null && !write.timestamped())
             return onApplied(key, origin, context.store.remove(origin, key, seen), 0);
-        Value value = bytes == null ? Value.DELETED : Value.of(bytes);
+        Value value = bytes == null
+                ? Value.DELETED
+                : Namespaces.isSet(key) ? SetCompactor.valueAfter(context.store.entryOf(key), origin) : Value.of(bytes);
         long timestamp = write.timestamped() ? context.clock.next(ageMillis) : 0;
         long deadline =
                 write.timeToLiveMillis() == 0 ? 0 : context.clock.wallMillis() - ageMillis + write.timeToLiveMillis();

@@ -88,6 +88,15 @@ class StateBackupTest {
     }
 
     @Test
+    void anElementThatSeveralNodesHaveAddedIsUnchangedByAnImport() throws IOException {
+        for (int node = 0; node < 2; node++) {
+            state(node).set("admins", Codec.STRING).add("alice");
+            cluster.runFor(ofSeconds(2));
+        }
+        assertThat(importText(0, export(0), Existing.OVERWRITE)).isEqualTo(new Imported(0, 0, 0, 1, 0));
+    }
+
+    @Test
     void aRestoredValueKeepsItsDeadline() throws IOException {
         state(0).lwwMap("sessions", Codec.STRING).put("short", "v", ofSeconds(5));
         state(0).lwwMap("sessions", Codec.STRING).put("long", "v", ofMinutes(2));

@@ -44,7 +44,8 @@ record Item(StateKey key, List<Content> contents, long line) {
     /** Returns the visible values of an entry of a map or set; there may be none. */
     static Item of(StateKey key, @Nullable Entry entry) {
         if (entry == null || !entry.hasValue()) return new Item(key, List.of(), 0);
-        List<Sibling> visible = switch (typeOf(key)) {
+        CollectionType type = typeOf(key);
+        List<Sibling> visible = switch (type) {
             case MULTI_VALUE_MAP -> entry.liveSiblings();
             case SET -> List.of(Collections.max(entry.liveSiblings(), Comparator.comparingLong(Item::endMillis)));
             default -> List.of(entry.latest());
@@ -52,7 +53,7 @@ record Item(StateKey key, List<Content> contents, long line) {
         return new Item(
                 key,
                 visible.stream()
-                        .map(sibling -> new Content(sibling.value().bytes(), sibling.deadlineMillis()))
+                        .map(sibling -> new Content(type.bytesOf(sibling), sibling.deadlineMillis()))
                         .toList(),
                 0);
     }

@@ -145,7 +145,10 @@ record StateReports(MemberList memberList, HealthMonitor health, Replica replica
                                 Long.toHexString(version),
                                 siblings.stream()
                                         .map(sibling -> value(
-                                                sibling, maxBytes, writers.getOrDefault(sibling.origin(), key.owner())))
+                                                type,
+                                                sibling,
+                                                maxBytes,
+                                                writers.getOrDefault(sibling.origin(), key.owner())))
                                         .toList()));
             });
         }
@@ -166,9 +169,10 @@ record StateReports(MemberList memberList, HealthMonitor health, Replica replica
         return version;
     }
 
-    private static ValueInfo value(Sibling sibling, int maxBytes, String writer) {
-        int size = sibling.value().size();
-        byte[] shown = Arrays.copyOf(sibling.value().bytes(), Math.min(size, maxBytes));
+    private static ValueInfo value(CollectionType type, Sibling sibling, int maxBytes, String writer) {
+        byte[] bytes = type.bytesOf(sibling);
+        int size = bytes.length;
+        byte[] shown = Arrays.copyOf(bytes, Math.min(size, maxBytes));
         boolean isCut = shown.length < size;
         CharBuffer text = CharBuffer.allocate(shown.length);
         boolean isText = !StandardCharsets.UTF_8

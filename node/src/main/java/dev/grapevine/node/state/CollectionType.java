@@ -1,6 +1,7 @@
 package dev.grapevine.node.state;
 
 import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateKey;
 import java.util.Arrays;
 import java.util.Locale;
@@ -33,6 +34,11 @@ public enum CollectionType {
         return Arrays.stream(values())
                 .filter(type -> !name.isEmpty() && type.collection(name).equals(collection))
                 .findFirst();
+    }
+
+    /** Returns the value that the application has written. A set has none, and its siblings' bytes are internal. */
+    public byte[] bytesOf(Sibling sibling) {
+        return this == SET ? new byte[0] : sibling.value().bytes();
     }
 
     @Override
