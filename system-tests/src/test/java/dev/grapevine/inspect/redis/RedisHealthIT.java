@@ -338,13 +338,11 @@ class RedisHealthIT {
         assertTurnsAllAway("refuses requests (BUSY");
     }
 
+    /** A new connection's first reply can take three passes of the server's event loop, which must fit the inspector's 3 s. */
     @Test
     void slowCommandsDelayAllClients() throws Exception {
-        for (int i = 0; i < 2; i++) {
-            Jedis connection =
-                    new Jedis(addressOf(master).getHost(), addressOf(master).getPort(), 60_000);
-            repeat(() -> connection.sendCommand(() -> "DEBUG".getBytes(UTF_8), "SLEEP", "0.6"));
-        }
+        Jedis connection = new Jedis(addressOf(master).getHost(), addressOf(master).getPort(), 60_000);
+        repeat(() -> connection.sendCommand(() -> "DEBUG".getBytes(UTF_8), "SLEEP", "0.6"));
         await(() -> master.slowlogLen() > 0);
         assertHealth(ADMIN, Status.DEGRADED, "SLOWLOG");
         assertThatThrownBy(() -> {
