@@ -109,7 +109,7 @@ class ExtremeValuesTest {
             command(node, new PublishRumor(payload));
             command(node, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, payload));
             command(node, new StateCommand.Write(StateKey.nodeState("n" + node, "k" + round), payload, null, false));
-            command(node, new StateCommand.Write(new StateKey("", "s", "k" + node), payload, null, true));
+            command(node, new StateCommand.Write(StateKey.shared("lmap", "k" + node), payload, null, true));
             command(node, new QueryCommand.Start("q", payload, Map.of(), 0));
             command(node, new AggregateCommand.Contribute("load", node));
             command(node, new RpcCommand.Request("n" + (node + 1) % NODES, "h", "", payload, SECOND));
@@ -122,7 +122,7 @@ class ExtremeValuesTest {
         /** Makes the nodes send as many kinds of messages as possible. */
         void generateTraffic() {
             command(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[100_000]));
-            command(1, new StateCommand.Write(new StateKey("", "s", "large"), new byte[1 << 20], null, true));
+            command(1, new StateCommand.Write(StateKey.shared("lmap", "large"), new byte[1 << 20], null, true));
             command(2, new SyncCommand.Await(SECOND));
             run(10 * SECOND);
             for (int i = 0; i < NODES; i++) {
@@ -149,7 +149,7 @@ class ExtremeValuesTest {
                     for (String protocol : List.of("rumor", "topic", "query"))
                         if (!received.contains(i + protocol + payload))
                             failures.add("n" + i + " lacks a " + protocol + " of n" + j);
-                    var entry = node.state().store().get(new StateKey("", "s", "k" + j));
+                    var entry = node.state().store().get(StateKey.shared("lmap", "k" + j));
                     if (entry == null || !Arrays.equals(entry.latest().value().bytes(), payload(j)))
                         failures.add("n" + i + " lacks the entry of n" + j);
                     for (int k = 0; k <= round; k += Math.max(1, round)) {
