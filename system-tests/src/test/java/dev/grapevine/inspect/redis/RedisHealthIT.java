@@ -341,7 +341,8 @@ class RedisHealthIT {
     /** A new connection's first reply can take three passes of the server's event loop, which must fit the inspector's 3 s. */
     @Test
     void slowCommandsDelayAllClients() throws Exception {
-        Jedis connection = new Jedis(addressOf(master).getHost(), addressOf(master).getPort(), 60_000);
+        Jedis connection =
+                new Jedis(addressOf(master).getHost(), addressOf(master).getPort(), 60_000);
         repeat(() -> connection.sendCommand(() -> "DEBUG".getBytes(UTF_8), "SLEEP", "0.6"));
         await(() -> master.slowlogLen() > 0);
         assertHealth(ADMIN, Status.DEGRADED, "SLOWLOG");
