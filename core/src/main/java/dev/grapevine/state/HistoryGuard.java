@@ -203,11 +203,18 @@ final class HistoryGuard {
 
     /** The other side cannot have forgotten a process that started lately, on a side that has not met it since. */
     private boolean isKept(OriginLog log, Lineage peer) {
-        if (!log.origin.shared()) return true;
+        if (!log.origin.shared() || isTooNewToBeOutOfDate()) return true;
         return hasJustStarted()
                 && (log.origin.equals(context.sharedOrigin)
                         || earlierOrigins.contains(log.origin)
                         || log.startedMillis > Horizon.millisOf(peer.horizon().id()));
+    }
+
+    /** It has only what other newcomers sent it so recently that no cluster has forgotten anything since, by any clock. */
+    private boolean isTooNewToBeOutOfDate() {
+        return checkpoints.horizon().cluster() == 0
+                && !isFromDisk
+                && context.nowNanos < StateSettings.MIN_SEPARATION_NANOS;
     }
 
     private boolean hasJustStarted() {

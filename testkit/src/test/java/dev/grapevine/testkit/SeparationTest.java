@@ -590,6 +590,31 @@ class SeparationTest {
         assertThat(map(1).get("early")).hasValue("v");
     }
 
+    /** The checkpoints are still dated in the future when two newcomers meet, before they meet the cluster. */
+    @Test
+    @Tag("slow")
+    void aNewcomerKeepsTheFirstWritesOfAnotherThoughTheClocksWereAhead() {
+        start(ofMinutes(1));
+        for (int node = 0; node < 6; node++)
+            cluster.simulation().setWallOffset(cluster.host(node), ofHours(1).toMillis());
+        cluster.runFor(ofMinutes(2));
+        stop(0, 1);
+        for (int node = 0; node < 6; node++) cluster.simulation().setWallOffset(cluster.host(node), 0);
+        Fault partition = cluster.partition(0, 1);
+        cluster.start(0);
+        cluster.start(1);
+        map(0).put("early", "v");
+        cluster.runFor(ofSeconds(2));
+        assertThat(map(1).get("early")).hasValue("v");
+        cluster.crash(0);
+
+        partition.heal();
+        cluster.runFor(ofSeconds(10));
+
+        assertThat(nodesThatSetAside()).isEmpty();
+        assertThat(map(2).get("early")).hasValue("v");
+    }
+
     @Test
     @Tag("slow")
     void afterAFullStopOldVolumesGiveWayToOneThatIsCurrent() {
