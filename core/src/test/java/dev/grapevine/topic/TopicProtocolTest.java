@@ -10,6 +10,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.MembershipEvent.SelfChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.MemberSnapshot;
@@ -388,6 +389,26 @@ class TopicProtocolTest {
 
         assertThat(receive(B, pushed(earlier, 1), 0)).contains(delivered(earlier, 1, B, 0));
         assertThat(node.contains(new SequenceRange(earlier.key(), 1, 1))).isTrue();
+    }
+
+    @Test
+    void aNewLogSkipsAGenerationThatAnEarlierProcessHasUsed() {
+        receive(B, pushed(LOCAL.withGeneration(2, false), 1), 0);
+        Member before = member(A, Status.ALIVE);
+        Member after = new Member(before.name(), 2, 0, Status.ALIVE, A, Tags.NONE, 1, 1);
+        handle(new Input.MembershipChanged<>(new SelfChanged(after, before)), 0);
+
+        assertThat(publish(Guarantee.RELIABLE, BYTES, 5)).contains(delivered(LOCAL.withGeneration(3, false), 1, A, 5));
+    }
+
+    /** A jump of the wall clock may have been a suspend, or a step. */
+    @Test
+    void aCopySaysHowMuchOfItsAgeMayHaveBeenASuspend() {
+        receive(B, payload(1, 0), 0);
+        handle(new Input.ClockJumped<>(20_000 * MS), 5 * MS);
+
+        assertThat(receive(C, new Want(KEY, 1, 1, true), 5 * MS))
+                .contains(send(C, new Payload(KEY, REMOTE, 1, 20_005, 20_000, true, Batches.single(1, BYTES))));
     }
 
     @Test
