@@ -20,7 +20,6 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -62,7 +61,7 @@ final class StateCluster {
 
     private final RandomGenerator random;
     private final Map<Long, StateCommand> pendingCommands = new HashMap<>();
-    private final Map<Long, Entry> overwrittenByCommand = new HashMap<>();
+    private final List<StateEvent.Changed> changes = new ArrayList<>(); // by the present input
     final Map<String, Long> lastPublishedVersions =
             new HashMap<>(); // newest published version of each owner's node state
     private final NodeContext[] contexts;
@@ -275,19 +274,26 @@ final class StateCluster {
 
     void write(int node, StateKey key, byte @Nullable [] value, @Nullable VersionVector context) {
         boolean isLww = key.namespace().startsWith("l"); // its removals are writes of a marker
-        overwrittenByCommand.put(++lastCommandId, overwrittenSiblings(nodes[node].store(), key, context));
+        lastCommandId++;
         byte[] contextBytes = context == null ? null : context.bytes();
         submit(node, new StateCommand.Write(key, value, contextBytes, isLww));
     }
 
-    private static Entry overwrittenSiblings(StateStore store, StateKey key, @Nullable VersionVector context) {
-        Entry current = Objects.requireNonNullElse(store.get(key), Entry.ABSENT);
-        List<Sibling> replaced = new ArrayList<>();
-        for (Sibling sibling : current.siblings())
-            if (context == null || Namespaces.isLww(key) || context.covers(sibling.origin(), sibling.version()))
-                replaced.add(sibling);
-
-        return new Entry(current.context(), replaced);
+    /** A write may wait in a queue, so it replaces what its node has when it is applied. */
+    private Entry overwrittenSiblings(LocalWrite update, byte @Nullable [] contextBytes) {
+        Entry current = changes.stream()
+                .filter(change -> change.key().equals(update.key())
+                        && change.after().context().covers(update.origin(), update.version()))
+                .findFirst()
+                .orElseThrow()
+                .before();
+        if (contextBytes == null || Namespaces.isLww(update.key())) return current;
+        VersionVector context = VersionVector.of(contextBytes);
+        return new Entry(
+                current.context(),
+                current.siblings().stream()
+                        .filter(sibling -> sibling.isCoveredBy(context))
+                        .toList());
     }
 
     void increment(int node, String counter, long delta) {
@@ -309,7 +315,15 @@ final class StateCluster {
 
     void inject(int node, Input<StateMessage, StateCommand> input) {
         List<Effect<StateMessage>> effects = new ArrayList<>();
+        StateStore store = nodes[node].store();
+        StateStore.Listener replica = store.listener;
+        changes.clear();
+        store.listener = (key, before, after) -> {
+            changes.add(new StateEvent.Changed(key, before, after));
+            replica.onReplaced(key, before, after);
+        };
         nodes[node].handle(input, contexts[node], effects);
+        store.listener = replica;
         for (Effect<StateMessage> effect : effects) perform(node, effect);
         alarms[node].ringBy(nodes[node].nextDeadlineNanos());
         if (checkInvariants) checkNoResurrection(node);
@@ -355,9 +369,8 @@ final class StateCluster {
                 if (result instanceof AuditResult audit) audits.add(audit);
                 if (!(result instanceof LocalWrite update)) return;
                 updates.add(update);
-                Entry replaced = overwrittenByCommand.remove(commandId);
                 if (command instanceof StateCommand.Write write && update.version() > 0)
-                    history.recordWrite(update, replaced == null ? Entry.ABSENT : replaced, write.value() == null);
+                    history.recordWrite(update, overwrittenSiblings(update, write.context()), write.value() == null);
                 if (Namespaces.isLww(update.key()))
                     history.recordTimestamp(
                             update,
