@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.TestRuns;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,7 @@ class ManyRestartsTest {
         cluster.checkInvariants = false;
         cluster.restartFromDisk(1);
         long[] baselineDiskBytes = new long[2];
+        long[] peakDiskBytes = new long[2]; // they grow until a checkpoint is forgotten, and then drop
         long bytesSent = 0;
         long baselineBytesSent = 0;
         for (int restart = 1; restart <= RESTARTS; restart++) {
@@ -40,15 +42,19 @@ class ManyRestartsTest {
             cluster.runFor(15 * INTERVAL);
             cluster.published.clear();
             cluster.updates.clear();
-            if (restart % WINDOW == 1) bytesSent = 0;
+            if (restart % WINDOW == 1) {
+                bytesSent = 0;
+                peakDiskBytes = new long[2];
+            }
+            for (int node = 0; node < 2; node++) peakDiskBytes[node] = Math.max(peakDiskBytes[node], diskBytes(node));
             bytesSent += cluster.bytes - before;
             if (restart == BASELINE_RESTARTS) {
                 baselineBytesSent = bytesSent;
-                for (int node = 0; node < 2; node++) baselineDiskBytes[node] = diskBytes(node);
+                baselineDiskBytes = peakDiskBytes;
             }
             if (restart == RESTARTS)
                 for (int node = 0; node < 2; node++) {
-                    assertThat(diskBytes(node)).isLessThan(baselineDiskBytes[node] + 200);
+                    assertThat(peakDiskBytes[node]).isLessThan(baselineDiskBytes[node] + 200);
                     assertThat(cluster.nodes[node].store().logs.all()).hasSizeLessThan(WINDOW * 6 / 10);
                 }
             if (restart != 20 && restart != RESTARTS) continue;
@@ -68,13 +74,16 @@ class ManyRestartsTest {
 
     private void assertCheapWrites(int restarts) {
         for (String kind : List.of("node state", "lx", "mx", "sx", "counter")) {
-            long[] before = cluster.storedBytes.clone();
+            long[][] stored = new long[2][10];
             for (int i = 0; i < 10; i++) {
+                long[] before = cluster.storedBytes.clone();
                 write(kind, "k0", i);
                 cluster.runFor(2 * INTERVAL);
+                for (int node = 0; node < 2; node++) stored[node][i] = cluster.storedBytes[node] - before[node];
             }
+            // The median, because a checkpoint and the counter's ledger may be written in between.
             for (int node = 0; node < 2; node++)
-                assertThat((cluster.storedBytes[node] - before[node]) / 10)
+                assertThat(Arrays.stream(stored[node]).sorted().toArray()[5])
                         .as("bytes of a write to %s on disk %d after %d restarts", kind, node, restarts)
                         .isLessThanOrEqualTo(120);
             long bytesSent = cluster.bytes;
