@@ -68,8 +68,9 @@ class ReplicationWaitTest {
         Grapevine node = cluster.node(0);
         cluster.pause(0);
         for (int i = 0; i < 2; i++) cluster.add().initialSync().join();
-        for (int i = 1; i < 5; i++) cluster.powerOff(i);
         cluster.runFor(Duration.ofSeconds(30));
+        // Only now, or it might hear of their failure together with their successors.
+        for (int i = 1; i < 5; i++) cluster.powerOff(i);
         cluster.resume(0);
         cluster.eventually("it lists old and new members", Duration.ofSeconds(10), () -> node.liveMembers() > 5);
         cluster.awaitJoined();
