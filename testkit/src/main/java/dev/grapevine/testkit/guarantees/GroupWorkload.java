@@ -81,6 +81,17 @@ final class GroupWorkload implements Workload {
                 .toList();
     }
 
+    /** Returns whether the group had two leaders at some time of a period, which shows that two rings ran. */
+    static boolean hadTwoLeaders(History history, double from, double to) {
+        List<Tenure> terms = Tenure.byResource(history, LEADER).getOrDefault(LEADER, List.of());
+        return terms.stream()
+                .anyMatch(first -> terms.stream()
+                        .anyMatch(second -> first.owner != second.owner
+                                && second.from <= to
+                                && first.from <= second.from
+                                && Math.min(first.to, second.to) > Math.max(second.from, from)));
+    }
+
     /** Returns whether a process could have taken work for a whole period, in which only applications had faults. */
     static boolean hasOtherWorker(History history, List<Tenure> sessions, Instance self, double from, double to) {
         double since = history.lastHealthy(from);

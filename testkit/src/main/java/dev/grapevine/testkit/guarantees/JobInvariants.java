@@ -361,6 +361,7 @@ final class JobInvariants {
         return !runs.isEmpty() && outcome(ends(history, JobWorkload.NIGHTLY), runs.getLast()) != Outcome.DONE
                 || history.disturbances(since, history.now()).stream().anyMatch(fault -> fault.cause() != Cause.START)
                 // A holder of its lock in a second ring takes the run for lost.
-                || Quorums.excusesTwoOwners(history, checks, since);
+                || GroupWorkload.hadTwoLeaders(history, since, history.now())
+                        && Quorums.excusesTwoOwners(history, checks, since);
     }
 }

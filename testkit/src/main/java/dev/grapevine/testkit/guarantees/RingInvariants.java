@@ -19,6 +19,7 @@ import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 
 /** Exclusive ownership, and when keys have owners. */
 final class RingInvariants {
@@ -116,7 +117,13 @@ final class RingInvariants {
     /** The first ring goes on with its own tokens if a second one, which rightly ran beside it, ends before they meet. */
     private static boolean wasSecondOwner(
             History history, Checks checks, Tenure earlier, Tenure later, List<Tenure> before) {
-        return before.stream().anyMatch(first -> first != earlier && first.covers(earlier.from) && grows(first, later))
+        // A key always has an owner in both rings. A lock may have been free in the first.
+        boolean isLock = Stream.of(LockWorkload.PREFIX, JobWorkload.PREFIX).anyMatch(later.resource::startsWith);
+        return (isLock
+                        ? GroupWorkload.hadTwoLeaders(history, earlier.from, earlier.to)
+                        : before.stream()
+                                .anyMatch(
+                                        first -> first != earlier && first.covers(earlier.from) && grows(first, later)))
                 && Quorums.excusesTwoOwners(history, checks, earlier.from);
     }
 

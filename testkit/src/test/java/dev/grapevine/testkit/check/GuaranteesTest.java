@@ -146,6 +146,17 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Two rings start in a partition. Only the one with the higher tokens runs a job, and it ends before they meet. */
+    @Test
+    @Tag("nightly")
+    void aLowerTokenAfterASecondRingIsExcusedAlsoForALockThatWasFreeInTheFirst() {
+        var report = new Checker()
+                .replay(
+                        "seed=4740373 members=1 jobs tombstones shared-machines new-addresses short-separation short-grace-period one-ring add-arbiter(0,78.855,1) add-arbiter(9.017,0.093,2) settle(0,0,0) bad-rollout(4.33,15.2,4)");
+        report.assertPassed();
+        assertThat(report.excuses()).containsKey("second-cold-start");
+    }
+
     /** A node that was alone for three times maxSeparation meets a newcomer, and both then meet the deleter. */
     @Test
     @Tag("nightly")
