@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -229,10 +230,14 @@ class FaultyJobsTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void attemptsGoRoundUntilTheyFindTheMemberThatWorksAndStayThere(SimulatedCluster cluster) {
         String healthy = "node-" + cluster.random().nextInt(3);
+        AtomicBoolean isFull = new AtomicBoolean();
         List<Start> starts = deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT.withRetries(2, Duration.ZERO), start -> {
-            if (!start.member.equals(healthy)) throw new IllegalStateException("no space left");
+            if (isFull.get() && !start.member.equals(healthy)) throw new IllegalStateException("no space left");
         });
+        cluster.runFor(ofSeconds(2)); // the last member to get its lease could not take the first attempts
+        starts.clear();
 
+        isFull.set(true);
         cluster.runFor(ofSeconds(15));
 
         assertThat(starts.stream().map(Start::member).filter(member -> !member.equals(healthy)))
