@@ -414,7 +414,7 @@ final class SuspicionTracker {
         return windowStartsNanos.size();
     }
 
-    /** Ends self-preservation after a window without a new suspicion. Each deferred suspect then gets a final probe. */
+    /** Ends self-preservation after a window without a new suspicion. Each deferred suspect gets a final probe when its time is up. */
     void checkSelfPreservation() {
         expireStarts();
         if (countRecent() > 0 || !context.health.isSelfPreserving()) return;
@@ -424,10 +424,8 @@ final class SuspicionTracker {
             state.suspicion.isPartOfOutage = !context.health.isCongested();
             if (!state.suspicion.deferred) continue;
             deferred++;
-            scheduleCheck(
-                    state,
-                    context.random.nextLong(
-                            context.settings.probeIntervalNanos())); // spreads the probes over one interval
+            long jitterNanos = context.random.nextLong(context.settings.probeIntervalNanos()); // spreads the probes
+            scheduleCheck(state, Math.max(jitterNanos, deadline(state.suspicion) - context.nowNanos));
         }
         context.health.endSelfPreservation(deferred);
     }

@@ -2,6 +2,7 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -53,6 +54,23 @@ class MassFailureTest {
         try (SimulatedCluster cluster = start(40, (observer, member) -> true)) {
             for (int i = 0; i < cluster.size(); i += 10) cluster.restart(i);
             assertConverges(cluster);
+        }
+    }
+
+    /** Self-preservation ends 5 s after the last suspicion, long before their timeouts. */
+    @Test
+    void aLongSuspicionTimeoutAlsoHoldsInAMassFailure() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(20, 1)) {
+            cluster.settings(i -> Grapevine.builder("node-" + i).suspicionTimeout(Duration.ofMinutes(1)));
+            cluster.awaitJoined();
+            for (int i = 10; i < 20; i++) cluster.powerOff(i);
+
+            cluster.always(
+                    "none is declared failed",
+                    Duration.ofMinutes(1),
+                    () -> cluster.node(0).liveMembers() == 20);
+            cluster.eventually(
+                    "all ten are", Duration.ofMinutes(8), () -> cluster.node(0).liveMembers() == 10);
         }
     }
 
