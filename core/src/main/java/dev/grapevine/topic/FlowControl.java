@@ -5,6 +5,7 @@ import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.wire.Hash;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,6 +28,8 @@ final class FlowControl {
     private static final long BUSY_BYTES =
             256 << 10; // a publisher that sends this much within the cut-off time is busy
 
+    private static final int MAX_FETCHERS = 2 * RingNeighbors.RINGS; // enough to replace all neighbors
+
     private record Pause(String topic, long untilNanos) {}
 
     private final TopicContext context;
@@ -34,6 +37,7 @@ final class FlowControl {
     private final long totalBytes;
     private final Map<Long, Pause> pauses = new LinkedHashMap<>(); // by subscriber
     private final LinkedHashMap<Long, Long> busyUntilNanos = new LinkedHashMap<>(); // by publisher, earliest first
+    private final Set<Address> fetchers = new LinkedHashSet<>(); // that acked this node's batches as no neighbors
 
     FlowControl(TopicContext context) {
         this.context = context;
@@ -95,6 +99,7 @@ final class FlowControl {
             busyUntilNanos.putLast(log.key, context.nowNanos + TopicProtocol.CUT_OFF_NANOS);
             if (busyUntilNanos.size() > totalBytes / MIN_WINDOW_BYTES) busyUntilNanos.pollFirstEntry();
         }
+        if (log.local && !fetchers.isEmpty() && hasSilentLink(log)) linkFetchers(log);
         long startOffset = Math.max(0, log.endOffset() - batch.weight());
         long initialBytes = Math.max(MIN_INITIAL_BYTES, windowBytes() / 8);
         for (PublisherLog.Link link : log.links(context.neighbors)) {
@@ -106,6 +111,34 @@ final class FlowControl {
                 context.send(link.peer, new TopicMessage.WindowProbe(log.key));
             probeLaterIfClosed(log, link);
         }
+    }
+
+    private static boolean hasSilentLink(PublisherLog log) {
+        for (PublisherLog.Link link : log.links()) if (link.window.isCutOffForSilence()) return true;
+        return false;
+    }
+
+    /**
+     * The limits of the members behind a silent neighbor may reach the publisher in no other way. So those that have fetched
+     * from it become its neighbors, until the topology changes.
+     */
+    private void linkFetchers(PublisherLog log) {
+        if (context.neighbors.containsAll(fetchers)) return;
+        fetchers.retainAll(context.node().freshSnapshot().livePeers());
+        for (Address fetcher : fetchers)
+            if (context.neighbors.add(fetcher)) {
+                context.peer(fetcher).replacedNanos = context.nowNanos;
+                log.link(fetcher).child = true; // only a child reports the limits of its own neighbors
+            }
+    }
+
+    private void noteFetcher(Address peer) {
+        if (fetchers.size() == MAX_FETCHERS && !fetchers.contains(peer))
+            fetchers.stream()
+                    .filter(earlier -> !context.neighbors.contains(earlier))
+                    .findFirst()
+                    .ifPresent(fetchers::remove);
+        if (fetchers.size() < MAX_FETCHERS) fetchers.add(peer);
     }
 
     /** Returns the limit for an ack. Only the parent's includes the neighbors, so that there are no cycles. */
@@ -154,6 +187,7 @@ final class FlowControl {
 
     void onAck(PublisherLog log, Address from, Acked acked) {
         PublisherLog.Link link = log.linkOrNull(from);
+        if (link == null && log.local && context.topology.isStable()) noteFetcher(from);
         if (link == null || !log.isReliable()) return;
         link.window.onAck(acked.limit(), log.endOffset(), context.nowNanos);
         link.window.onPaused(acked.paused(), context.nowNanos);

@@ -37,6 +37,9 @@ final class FullViewTopology implements Topology {
             hasVacancy |= rings.remove(listed.name());
             hasVacancy |= gateways.remove(listed);
         }
+        // Flow control may have added it.
+        if (!member.isLive() || !member.address().equals(listed.address()))
+            hasVacancy |= neighbors.contains(listed.address());
         String zone = node.self().zone();
         if (hasVacancy) for (Member other : node.freshSnapshot().members()) add(other, zone);
         else if (!add(member, zone)) return;

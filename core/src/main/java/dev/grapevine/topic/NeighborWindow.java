@@ -75,6 +75,11 @@ final class NeighborWindow {
         return isCutOff;
     }
 
+    /** Returns whether the neighbor is cut off, and has not answered since its window closed. */
+    boolean isCutOffForSilence() {
+        return isCutOff && ackedNanos < closedNanos;
+    }
+
     /** Handles the paused topics in an ack. */
     void onPaused(List<Long> topics, long nowNanos) {
         Map<Long, Long> before = pausedNanos;

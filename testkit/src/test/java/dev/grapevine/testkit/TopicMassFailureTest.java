@@ -15,27 +15,27 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 
-/** Two thirds of the members lose power at once. Most of the neighbors that replace them are dead too. */
+/** Most members lose power at once. Most of the neighbors that replace them are dead too. */
 @Tag("slow")
 class TopicMassFailureTest {
     private static final TopicOptions FIFO = TopicOptions.DEFAULT.withGuarantee(Guarantee.FIFO);
     private static final int MESSAGES = 100;
 
-    /** Returns a third of the members, with node 0 but none of its neighbors. */
-    private static List<Integer> survivors(SimulatedCluster cluster) {
+    /** Returns so many members, with node 0 but none of its neighbors. */
+    private static List<Integer> survivors(SimulatedCluster cluster, int count) {
         List<String> names = cluster.nodes().stream().map(Grapevine::name).toList();
         int[] neighbors = RingNeighbors.allLinks(names)[0];
         return IntStream.range(0, names.size())
                 .filter(node -> IntStream.of(neighbors).noneMatch(neighbor -> neighbor == node))
-                .limit(names.size() / 3)
+                .limit(count)
                 .boxed()
                 .toList();
     }
 
-    /** Returns the longest time from a call of {@code publish} to a delivery on a survivor. */
-    private static Duration longestDelay(SimulatedCluster cluster, int messageBytes) {
+    /** Returns the times from a call of {@code publish} to the deliveries on the survivors, ascending. All must arrive. */
+    private static List<Duration> delays(SimulatedCluster cluster, int survivorCount, int messageBytes) {
         cluster.awaitJoined();
-        List<Integer> survivors = survivors(cluster);
+        List<Integer> survivors = survivors(cluster, survivorCount);
         List<Duration> delays = new ArrayList<>();
         for (int node : survivors)
             cluster.node(node)
@@ -54,17 +54,36 @@ class TopicMassFailureTest {
         }
         cluster.eventually(
                 "all have arrived", Duration.ofSeconds(30), () -> delays.size() == survivors.size() * MESSAGES);
-        return delays.stream().max(Duration::compareTo).orElseThrow();
+        return delays.stream().sorted().toList();
     }
 
+    private static Grapevine.Builder slowToDeclareFailures(int index) {
+        return Grapevine.builder("node-" + index).suspicionTimeout(Duration.ofMinutes(1));
+    }
+
+    /**
+     * After 0.8 s of silence, a node announces to four of the 20 others every 0.2 s, and they ask for the message 0.4 s later.
+     * The longest wait for an announcement has no bound, but the median is 0.6 s.
+     */
     @GrapevineTest(nodes = 21, seeds = 1)
     void messagesReachTheSurvivorsBeforeTheFailuresAreDetected(SimulatedCluster cluster) {
-        assertThat(longestDelay(cluster, Long.BYTES)).isLessThan(Duration.ofSeconds(3));
+        cluster.settings(TopicMassFailureTest::slowToDeclareFailures);
+        List<Duration> delays = delays(cluster, 7, Long.BYTES);
+        assertThat(delays.get(delays.size() / 2)).isLessThan(Duration.ofMillis(800 + 600 + 400));
+        assertThat(cluster.node(0).liveMembers()).isEqualTo(21);
+    }
+
+    /** It has three times its buffer to send when it stops waiting, and no neighbor that is alive. */
+    @GrapevineTest(nodes = 15, seeds = 1)
+    void aPublisherWhoseNeighborsAreAllDeadDoesNotOverrunASurvivor(SimulatedCluster cluster) {
+        cluster.settings(index -> slowToDeclareFailures(index).topicBufferBytes(2 << 20));
+        delays(cluster, 2, 60_000);
+        assertThat(cluster.node(0).liveMembers()).isEqualTo(15);
     }
 
     @GrapevineTest(nodes = 15, seeds = 1)
     void aPublisherWaitsForDeadNeighborsOnlyOnce(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).topicBufferBytes(2 << 20));
-        assertThat(longestDelay(cluster, 60_000)).isLessThan(Duration.ofSeconds(12));
+        assertThat(delays(cluster, 5, 60_000).getLast()).isLessThan(Duration.ofSeconds(12));
     }
 }
