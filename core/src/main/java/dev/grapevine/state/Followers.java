@@ -99,7 +99,13 @@ final class Followers {
      * @param version the last one before the stream
      */
     List<Address> onStreamStart(long origin, long version, List<Address> gateways, Supplier<List<Address>> newPeers) {
-        followers.values().removeIf(follower -> context.nowNanos - follower.heardNanos > 2 * silentNanos);
+        // One that has everything stops pulling while the writer waits for another.
+        boolean hasJustEnded =
+                followers.values().stream().anyMatch(follower -> follower.paces(origin) && isRecent(follower));
+        followers
+                .values()
+                .removeIf(follower -> !isRecent(follower)
+                        && !(hasJustEnded && follower.origin == origin && follower.state == State.REPLICATE));
         followers
                 .keySet()
                 .removeIf(key ->
@@ -119,8 +125,13 @@ final class Followers {
             // It had no reason to pull between streams. But one that has ignored the last offer is still silent.
             if (follower.state != State.PROBE && follower.state != State.SILENT) follower.heardNanos = context.nowNanos;
             follower.state = State.PROBE;
+            follower.window.onStreamStart();
         }
         return peers;
+    }
+
+    private boolean isRecent(Follower follower) {
+        return context.nowNanos - follower.heardNanos <= 2 * silentNanos;
     }
 
     void onPull(Address peer, Pull pull) {
@@ -148,10 +159,10 @@ final class Followers {
         boolean isNew = follower.state == State.CATCH_UP && follower.version == 0;
         boolean isAck =
                 (isNear || !isCatchingUp) && !isNew && read.outOfOrderHash() == 0 && read.version() > follower.version;
+        boolean hasRoom = isCatchingUp ? lag <= WriteWindow.INITIAL_BYTES / 2 : lagBefore <= window.bytes() / 2;
         if (asksForMore) window.onPull(isAck, context.nowNanos);
         if (isAck && lag < lagBefore) window.onAck(lagBefore - lag, context.nowNanos - bytes.nanosOf(read.version()));
         if (isCatchingUp && isNear) window.excuse(lag);
-        boolean hasRoom = isCatchingUp ? lag <= WriteWindow.INITIAL_BYTES / 2 : lagBefore <= window.bytes() / 2;
         if (hasRoom || isAck && !hasMuchFasterPeer(follower)) follower.keptUpNanos = context.nowNanos;
 
         follower.heardNanos = context.nowNanos;

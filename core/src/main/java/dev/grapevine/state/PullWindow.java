@@ -27,7 +27,8 @@ final class PullWindow {
 
     /** Adapts to a peer that took this long for this many bytes. */
     void onReply(long replyBytes, long elapsedNanos) {
-        fastestNanos = Math.min(fastestNanos, elapsedNanos);
+        // The smallest window builds no queue, so a later reply then means a longer path, as in BBR's ProbeRTT.
+        fastestNanos = bytes == MIN_BYTES ? elapsedNanos : Math.min(fastestNanos, elapsedNanos);
         double targetNanos = fastestNanos + Math.max(queueNanos, 0.5 * fastestNanos);
         if (elapsedNanos > targetNanos) bytesPerNano *= targetNanos / elapsedNanos;
         bytesPerNano = Math.max(bytesPerNano, replyBytes / (elapsedNanos + 1.0));

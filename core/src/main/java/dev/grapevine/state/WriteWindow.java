@@ -48,6 +48,17 @@ final class WriteWindow {
         excusedBytes = backlogBytes;
     }
 
+    /**
+     * Starts afresh if the window has shrunk to the minimum. On a long link, what fits that is broadcast and seldom acknowledged, so
+     * it would never grow again. The link may also be longer than it was.
+     */
+    void onStreamStart() {
+        if (bytes > MIN_BYTES) return;
+        bytes = INITIAL_BYTES;
+        roundTripNanos = NEVER;
+        pulledNanos = NEVER;
+    }
+
     /** Notes a pull that asks for more, and whether it acknowledges anything. Then a round trip has passed since the last one. */
     void onPull(boolean isAck, long nowNanos) {
         gapNanos = pulledNanos == NEVER ? NEVER : nowNanos - pulledNanos;

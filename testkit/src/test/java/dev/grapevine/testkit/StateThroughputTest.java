@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -152,16 +153,49 @@ class StateThroughputTest {
     @GrapevineTest(nodes = 3, seeds = 1)
     @Tag("slow")
     void aMemberThatStaysSlowHoldsTheWriterBackForTenSeconds(SimulatedCluster cluster) {
+        assertHeldBackForTenSeconds(cluster, 90_000_000);
+    }
+
+    /** The first window takes the slow follower so long that the stream ends, and the fast one stops pulling for over 2 s. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
+    void aFastFollowerIsNotForgottenWhileTheWriterWaitsForASlowOne(SimulatedCluster cluster) {
+        assertHeldBackForTenSeconds(cluster, 120_000_000);
+    }
+
+    private static void assertHeldBackForTenSeconds(SimulatedCluster cluster, long latencyNanos) {
         settle(cluster);
         Duration start = cluster.now(); // the ten seconds count from when it last kept up, with these writes
         for (int i = 0; i < 100; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
         awaitSize(cluster, cluster.nodes(), 100);
-        Link slow = Link.LAN.latency(new Latency.Constant(90_000_000));
+        Link slow = Link.LAN.latency(new Latency.Constant(latencyNanos));
         cluster.simulation().network().link(cluster.host(0), cluster.host(2), slow);
         cluster.simulation().network().link(cluster.host(2), cluster.host(0), slow);
         for (int i = 100; i < 22_000; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
         awaitSize(cluster, cluster.nodes().subList(0, 2), 22_000);
         assertThat(cluster.now().minus(start)).isBetween(ofSeconds(10), ofSeconds(11));
+    }
+
+    /** Both ends have measured a round trip in the LAN, and take the longer one for a queue at first. */
+    @Test
+    @Tag("slow")
+    void aFlowRecoversWhenItsLinkGetsLonger() {
+        assertThat(timeOverALongLink(true)).isLessThan(timeOverALongLink(false).multipliedBy(2));
+    }
+
+    private static Duration timeOverALongLink(boolean beginsInTheLan) {
+        try (SimulatedCluster cluster = start(2, "healthy")) {
+            for (int i = 0; i < 100; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
+            awaitSize(cluster, cluster.nodes(), 100);
+            Link link = Link.LAN.latency(new Latency.Constant(150_000_000));
+            cluster.simulation().network().link(cluster.host(0), cluster.host(1), link);
+            cluster.simulation().network().link(cluster.host(1), cluster.host(0), link);
+            if (!beginsInTheLan) cluster.runFor(ofSeconds(10));
+            Duration start = cluster.now();
+            for (int i = 100; i < 16_000; i++) map(cluster.node(0)).put("k" + i, new byte[VALUE_BYTES]);
+            awaitSize(cluster, cluster.nodes(), 16_000);
+            return cluster.now().minus(start);
+        }
     }
 
     @ParameterizedTest(name = "values of {0} bytes")
