@@ -7,8 +7,10 @@ import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.Protocol.Input;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -113,11 +115,14 @@ class StateClusterTest {
         cluster.network.loss(0.3);
         cluster.network.duplicates(0.3);
         long sum = 0;
+        Set<Origin> inMinority = new HashSet<>();
         for (int round = 0; round < 60; round++) {
             if (round == 10) cluster.partition(0, 1);
             if (round == 40) cluster.heal();
             long amount = cluster.random().nextLong(-50, 100);
             cluster.increment(cluster.random().nextInt(5), "visits", amount);
+            if (round >= 10 && round <= 40)
+                for (int node : new int[] {1, 3}) inMinority.add(cluster.nodes[node].sharedOrigin());
             sum += amount;
             cluster.runFor(INTERVAL / 3);
             if (round % 3 != 0) continue;
@@ -131,8 +136,9 @@ class StateClusterTest {
                 cluster.updates.stream().map(LocalWrite::origin).distinct().count();
         for (StateReplica node : cluster.nodes) {
             assertThat(CounterState.value(node.store(), "visits")).isEqualTo(sum);
-            // One run per process, and a second for the two that find themselves in the minority.
-            assertThat(node.store().size()).isLessThanOrEqualTo(writers + 2);
+            // One run per process. A second for each that was in the minority, and for the one whose run took the
+            // ledger.
+            assertThat(node.store().size()).isLessThanOrEqualTo(writers + inMinority.size() + 1);
         }
     }
 
