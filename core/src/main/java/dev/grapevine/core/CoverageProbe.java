@@ -131,6 +131,8 @@ public enum CoverageProbe {
     BATCH_REPAIRED,
     /** A member's parent in a publisher's tree fails or leaves, and another neighbor has announced batches. */
     PARENT_REPLACED,
+    /** A member stops waiting for a silent neighbor, after another member has fetched batches from it. */
+    FETCHER_LINKED,
     /** A neighbor is two hops closer to a publisher than a member's parent. */
     TREE_SHORTENED,
     /** A comparison shows a member reliable batches of which no neighbor has told it, as after a partition. */

@@ -136,6 +136,11 @@ public enum Limit {
     ACKS_PER_MESSAGE(32, 2, Effect.DELAYS),
     /** The publishers that share a hash when two members compare their batches. */
     PUBLISHERS_PER_HASH(16, 2, Effect.DELAYS),
+    /**
+     * The members that have lately fetched batches from a member, and that it takes as neighbors if one of its own is silent.
+     * A publisher may overrun the others.
+     */
+    FETCHERS(32, 2, Effect.REJECTS),
 
     // ---- RPC and queries ----
 

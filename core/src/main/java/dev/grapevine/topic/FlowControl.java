@@ -1,15 +1,17 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.core.Limit;
 import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.wire.Hash;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * End-to-end flow control for reliable topics, with credit as in TCP's receive window. Each ack carries a limit: the
@@ -28,8 +30,6 @@ final class FlowControl {
     private static final long BUSY_BYTES =
             256 << 10; // a publisher that sends this much within the cut-off time is busy
 
-    private static final int MAX_FETCHERS = 2 * RingNeighbors.RINGS; // enough to replace all neighbors
-
     private record Pause(String topic, long untilNanos) {}
 
     private final TopicContext context;
@@ -37,7 +37,8 @@ final class FlowControl {
     private final long totalBytes;
     private final Map<Long, Pause> pauses = new LinkedHashMap<>(); // by subscriber
     private final LinkedHashMap<Long, Long> busyUntilNanos = new LinkedHashMap<>(); // by publisher, earliest first
-    private final Set<Address> fetchers = new LinkedHashSet<>(); // that acked this node's batches as no neighbors
+    // When members that are no neighbors last acked a batch from this node, earliest first.
+    private final LinkedHashMap<Address, Long> fetchedNanos = new LinkedHashMap<>();
 
     FlowControl(TopicContext context) {
         this.context = context;
@@ -92,14 +93,26 @@ final class FlowControl {
         return Math.max(MIN_WINDOW_BYTES, totalBytes / Math.max(1, busyUntilNanos.size()));
     }
 
+    /**
+     * Returns a busy log whose first batch lies a window and a half before its last, so that every member has had it for a
+     * while; null if there is none. Logs of that size leave the others a quarter of the buffer.
+     */
+    @Nullable
+    PublisherLog logAboveShare() {
+        long shareBytes = windowBytes() * 3 / 2;
+        for (Long key : busyUntilNanos.sequencedKeySet().reversed())
+            if (context.logs.get(key) instanceof PublisherLog log && log.innerBytes() >= shareBytes) return log;
+        return null;
+    }
+
     /** Handles a batch that was just published or received. */
     void onBatch(PublisherLog log, Batch batch) {
-        if (!log.isReliable()) return;
         if (batch.end().offset() % BUSY_BYTES < batch.weight()) {
             busyUntilNanos.putLast(log.key, context.nowNanos + TopicProtocol.CUT_OFF_NANOS);
             if (busyUntilNanos.size() > totalBytes / MIN_WINDOW_BYTES) busyUntilNanos.pollFirstEntry();
         }
-        if (log.local && !fetchers.isEmpty() && hasSilentLink(log)) linkFetchers(log);
+        if (!log.isReliable()) return; // it takes its share of the buffer, but waits for nobody
+        if (!fetchedNanos.isEmpty() && hasSilentLink(log)) linkFetchers();
         long startOffset = Math.max(0, log.endOffset() - batch.weight());
         long initialBytes = Math.max(MIN_INITIAL_BYTES, windowBytes() / 8);
         for (PublisherLog.Link link : log.links(context.neighbors)) {
@@ -120,25 +133,26 @@ final class FlowControl {
 
     /**
      * The limits of the members behind a silent neighbor may reach the publisher in no other way. So those that have fetched
-     * from it become its neighbors, until the topology changes.
+     * from this node become its neighbors, until the topology changes. They may have had nothing to fetch for as long as a
+     * window can stay closed.
      */
-    private void linkFetchers(PublisherLog log) {
-        if (context.neighbors.containsAll(fetchers)) return;
-        fetchers.retainAll(context.node().freshSnapshot().livePeers());
-        for (Address fetcher : fetchers)
+    private void linkFetchers() {
+        fetchedNanos.values().removeIf(nanos -> context.nowNanos - nanos > 2 * TopicProtocol.CUT_OFF_NANOS);
+        if (context.neighbors.containsAll(fetchedNanos.keySet())) return;
+        fetchedNanos.keySet().retainAll(context.node().freshSnapshot().livePeers());
+        for (Address fetcher : fetchedNanos.keySet())
             if (context.neighbors.add(fetcher)) {
+                CoverageProbe.FETCHER_LINKED.hit();
                 context.peer(fetcher).replacedNanos = context.nowNanos;
-                log.link(fetcher).child = true; // only a child reports the limits of its own neighbors
+                // Only a child reports the limits of its own neighbors.
+                for (PublisherLog log : context.logs.values())
+                    if (log.isReliable() && log.hasLinks()) log.link(fetcher).child = true;
             }
     }
 
     private void noteFetcher(Address peer) {
-        if (fetchers.size() == MAX_FETCHERS && !fetchers.contains(peer))
-            fetchers.stream()
-                    .filter(earlier -> !context.neighbors.contains(earlier))
-                    .findFirst()
-                    .ifPresent(fetchers::remove);
-        if (fetchers.size() < MAX_FETCHERS) fetchers.add(peer);
+        fetchedNanos.putLast(peer, context.nowNanos);
+        if (context.limits.isExceeded(Limit.FETCHERS, fetchedNanos.size())) fetchedNanos.pollFirstEntry();
     }
 
     /** Returns the limit for an ack. Only the parent's includes the neighbors, so that there are no cycles. */
@@ -187,7 +201,7 @@ final class FlowControl {
 
     void onAck(PublisherLog log, Address from, Acked acked) {
         PublisherLog.Link link = log.linkOrNull(from);
-        if (link == null && log.local && context.topology.isStable()) noteFetcher(from);
+        if (link == null && context.topology.isStable()) noteFetcher(from);
         if (link == null || !log.isReliable()) return;
         link.window.onAck(acked.limit(), log.endOffset(), context.nowNanos);
         link.window.onPaused(acked.paused(), context.nowNanos);

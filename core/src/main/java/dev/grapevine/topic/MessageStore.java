@@ -20,13 +20,15 @@ final class MessageStore {
 
     private final TopicContext context;
     private final Backfill backfill;
+    private final FlowControl flow;
     private final ArrayDeque<PublisherLog> arrivals =
             new ArrayDeque<>(); // the log of each retained batch, oldest first
     private int evictedEarly; // entries of arrivals whose batch was already evicted
     long retainedBytes;
 
-    MessageStore(TopicContext context, Backfill backfill) {
+    MessageStore(TopicContext context, Backfill backfill, FlowControl flow) {
         this.context = context;
+        this.flow = flow;
         this.backfill = backfill;
     }
 
@@ -72,10 +74,17 @@ final class MessageStore {
         context.setNoLater(Task.SWEEP, context.nowNanos + TopicContext.SWEEP_NANOS);
         arrivals.add(log);
         retainedBytes += batch.data.weight();
-        while (retainedBytes > context.settings.bufferBytes()) {
-            PublisherLog oldest = arrivals.remove();
-            if (!consumeEarlyEviction(oldest)) evict(oldest, false);
-        }
+        while (retainedBytes > context.settings.bufferBytes()) makeRoom();
+    }
+
+    /** Evicts the oldest batch. If a member may still be waited for to get that, a busy log gives way instead. */
+    private void makeRoom() {
+        while (consumeEarlyEviction(arrivals.element())) arrivals.remove();
+        PublisherLog oldest = arrivals.element();
+        long ageNanos = context.nowNanos - oldest.retained.firstEntry().getValue().receivedNanos;
+        PublisherLog busy = ageNanos < TopicProtocol.CUT_OFF_NANOS ? flow.logAboveShare() : null;
+        if (busy == null || busy == oldest) evict(arrivals.remove(), false);
+        else evictEarly(busy, false);
     }
 
     /** Evicts the log's first batch, after it has been delivered or reported as lost. */

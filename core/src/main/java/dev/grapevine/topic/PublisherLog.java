@@ -177,6 +177,15 @@ final class PublisherLog {
         return endOffset;
     }
 
+    /** Returns the weight of the batches between the first and the last retained one. */
+    long innerBytes() {
+        if (retained.size() < 2) return 0;
+        Batch last = retained.lastEntry().getValue().data;
+        return last.end().offset()
+                - last.weight()
+                - retained.firstEntry().getValue().data.end().offset();
+    }
+
     /** Like {@link #contiguousUpTo}, but ends before a batch that lacks a topic which this node needs. */
     long completeUpTo() {
         return incomplete.isEmpty() ? contiguousUpTo() : Math.min(contiguousUpTo(), incomplete.firstKey() - 1);

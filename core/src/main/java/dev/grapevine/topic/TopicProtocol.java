@@ -79,10 +79,10 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         context = new TopicContext(self, generation, settings);
         backfill = new Backfill(context);
         interests = new Interests(context);
-        store = new MessageStore(context, backfill);
+        flow = new FlowControl(context);
+        store = new MessageStore(context, backfill, flow);
         fallback = new GossipFallback(context);
         outages = new OutageTracker(context);
-        flow = new FlowControl(context);
         acks = new Acks(context, flow);
         gapRepair = new GapRepair(context, store, outages, flow);
         sender = new Sender(context, gapRepair);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -242,6 +243,63 @@ class TopicFlowTest {
             new Publisher(cluster, cluster.node(0).topic("t" + i, Codec.BYTES, FIFO), 100, 4 * KIB);
         cluster.runFor(CUT_OFF);
         assertThat(sum(cluster, "topic_messages_delivered")).isEqualTo(2 * 40 * 100);
+    }
+
+    /** The flood turns every buffer over many times before the packet is sent again. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
+    void aFloodDoesNotEvictWhatAnotherPublisherHasToRetransmit(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        new Publisher(cluster, 0, 1_000, 60 * KIB);
+        cluster.runUntil(() -> subscribers.get(1).received >= 100, CUT_OFF);
+        Fault dropped = cluster.dropUdp(1);
+        new Publisher(cluster, 1, 1, 8);
+        cluster.runFor(Duration.ofMillis(1));
+        dropped.heal();
+        awaitAll(cluster, subscribers, 1_001, CUT_OFF);
+    }
+
+    /** Up to three floods and a trickle, while one fault lasts for less than the cut-off time or a node crashes. */
+    @GrapevineTest(nodes = 10, seeds = 1)
+    @Tag("slow")
+    void noMixOfPublishersLosesMessagesToAShortFault(SimulatedCluster cluster) {
+        RandomGenerator random = cluster.random();
+        cluster.settings(index -> Grapevine.builder("node-" + index)
+                .heapBytes(2 * SMALL_HEAP)
+                .suspicionTimeout(Duration.ofSeconds(4))); // nobody waits for a node that is declared failed
+        cluster.awaitJoined();
+        List<Subscriber> subscribers =
+                cluster.nodes().stream().map(Subscriber::new).toList();
+        int earlier = random.nextBoolean() ? 80 : 0; // these fill the buffers
+        new Publisher(cluster, 4, earlier, 60 * KIB);
+        cluster.runFor(Duration.ofSeconds(random.nextInt(15)));
+        int floods = random.nextInt(1, 4);
+        int each = 600 / floods;
+        for (int node = 0; node < floods; node++) {
+            int publisher = node;
+            int bytes = random.nextInt(20 * KIB, 60 * KIB);
+            cluster.after(Duration.ofMillis(random.nextInt(100)), () -> new Publisher(cluster, publisher, each, bytes));
+        }
+        for (int i = 0; i < 100; i++) cluster.after(Duration.ofMillis(5 * i), () -> new Publisher(cluster, 3, 1, 8));
+        cluster.runFor(Duration.ofMillis(random.nextInt(100)));
+
+        int node = random.nextInt(9);
+        int other = (node + random.nextInt(1, 9)) % 9;
+        Duration length = Duration.ofMillis(random.nextInt(1, 2_000));
+        switch (random.nextInt(8)) {
+            case 0 -> cluster.powerOff(9);
+            case 1 -> cluster.crash(9);
+            case 2 -> cluster.loss(0.02);
+            case 3 -> cluster.after(length, cluster.dropUdp(node)::heal);
+            case 4 -> cluster.after(length, cluster.dropTcp(node)::heal);
+            case 5 -> cluster.after(length, cluster.oneWay(node, other)::heal);
+            case 6 -> {
+                cluster.pause(8);
+                cluster.after(length, () -> cluster.resume(8));
+            }
+            default -> cluster.after(length, cluster.partition(node, other)::heal);
+        }
+        awaitAll(cluster, subscribers.subList(0, 9), earlier + floods * each + 100, Duration.ofMinutes(5));
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
-import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.topic.RingNeighbors;
@@ -33,7 +32,8 @@ class TopicMassFailureTest {
     }
 
     /** Returns the times from a call of {@code publish} to the deliveries on the survivors, ascending. All must arrive. */
-    private static List<Duration> delays(SimulatedCluster cluster, int survivorCount, int messageBytes) {
+    private static List<Duration> delays(
+            SimulatedCluster cluster, int survivorCount, int publishers, int messageBytes) {
         cluster.awaitJoined();
         List<Integer> survivors = survivors(cluster, survivorCount);
         List<Duration> delays = new ArrayList<>();
@@ -42,18 +42,21 @@ class TopicMassFailureTest {
                     .topic("t", Codec.BYTES, FIFO)
                     .onMessage(message -> delays.add(cluster.now()
                             .minusNanos(ByteBuffer.wrap(message.value()).getLong())));
-        Topic<byte[]> topic = cluster.node(0).topic("t", Codec.BYTES, FIFO);
         for (int i = 0; i < MESSAGES; i++) {
             if (i == 10)
                 for (int node = 0; node < cluster.nodes().size(); node++)
                     if (!survivors.contains(node)) cluster.powerOff(node);
-            topic.publish(ByteBuffer.allocate(messageBytes)
+            byte[] message = ByteBuffer.allocate(messageBytes)
                     .putLong(cluster.now().toNanos())
-                    .array());
+                    .array();
+            for (int node : survivors.subList(0, publishers))
+                cluster.node(node).topic("t", Codec.BYTES, FIFO).publish(message);
             cluster.runFor(Duration.ofMillis(100));
         }
         cluster.eventually(
-                "all have arrived", Duration.ofSeconds(30), () -> delays.size() == survivors.size() * MESSAGES);
+                "all have arrived",
+                Duration.ofSeconds(30),
+                () -> delays.size() == survivors.size() * publishers * MESSAGES);
         return delays.stream().sorted().toList();
     }
 
@@ -68,22 +71,29 @@ class TopicMassFailureTest {
     @GrapevineTest(nodes = 21, seeds = 1)
     void messagesReachTheSurvivorsBeforeTheFailuresAreDetected(SimulatedCluster cluster) {
         cluster.settings(TopicMassFailureTest::slowToDeclareFailures);
-        List<Duration> delays = delays(cluster, 7, Long.BYTES);
+        List<Duration> delays = delays(cluster, 7, 1, Long.BYTES);
         assertThat(delays.get(delays.size() / 2)).isLessThan(Duration.ofMillis(800 + 600 + 400));
         assertThat(cluster.node(0).liveMembers()).isEqualTo(21);
     }
 
-    /** It has three times its buffer to send when it stops waiting, and no neighbor that is alive. */
+    /** It has three times its buffer to send when it stops waiting, and no neighbor that is alive. Some survivors fetch only from others. */
     @GrapevineTest(nodes = 15, seeds = 1)
     void aPublisherWhoseNeighborsAreAllDeadDoesNotOverrunASurvivor(SimulatedCluster cluster) {
         cluster.settings(index -> slowToDeclareFailures(index).topicBufferBytes(2 << 20));
-        delays(cluster, 2, 60_000);
+        delays(cluster, 5, 1, 60_000);
         assertThat(cluster.node(0).liveMembers()).isEqualTo(15);
+    }
+
+    /** A member may fetch the messages of one publisher, and so become a neighbor, before it needs those of the other. */
+    @GrapevineTest(nodes = 21, seeds = 1)
+    void norDoTwoPublishers(SimulatedCluster cluster) {
+        cluster.settings(index -> slowToDeclareFailures(index).topicBufferBytes(2 << 20));
+        delays(cluster, 7, 2, 60_000);
     }
 
     @GrapevineTest(nodes = 15, seeds = 1)
     void aPublisherWaitsForDeadNeighborsOnlyOnce(SimulatedCluster cluster) {
         cluster.settings(index -> Grapevine.builder("node-" + index).topicBufferBytes(2 << 20));
-        assertThat(delays(cluster, 5, 60_000).getLast()).isLessThan(Duration.ofSeconds(12));
+        assertThat(delays(cluster, 5, 1, 60_000).getLast()).isLessThan(Duration.ofSeconds(12));
     }
 }
