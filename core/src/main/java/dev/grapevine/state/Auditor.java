@@ -168,8 +168,9 @@ final class Auditor {
         advance();
     }
 
+    /** A ballot holds values, so it gives way to replication, which may be what ends the difference. The peer asks again. */
     void onPoll(Address from, Poll poll) {
-        Ballot ballot = mayVote() ? AuditVote.ballot(context, poll) : null;
+        Ballot ballot = mayVote() && outbox.hasBulkBytes() ? AuditVote.ballot(context, poll) : null;
         if (ballot != null) outbox.sendBulk(from, new StateMessage.Audit(ballot), true);
     }
 

@@ -198,4 +198,25 @@ class AuditTest {
 
         assertThat(verify(cluster, 0)).isEqualTo(new AuditResult(List.of("n100", "n102"), List.of("n101"), List.of()));
     }
+
+    /** A replica that lacks an overwrite beyond a gap calls one vote after the other, until it has got that overwrite. */
+    @Test
+    void ballotsWithALargeValueKeepToTheBandwidthLimitAndLetReplicationGoOn() {
+        int bytesPerSecond = 20_000;
+        byte[] large = new byte[5 * bytesPerSecond];
+        StateCluster cluster = new StateCluster(2, StateCluster.settings(SECOND / 5, bytesPerSecond), 1);
+        cluster.put(0, KEY, large);
+        cluster.runFor(20 * SECOND);
+        long bytesBefore = cluster.bytes;
+
+        for (int second = 0; second < 60; second++) {
+            AuditMessage poll = new AuditMessage.Poll(second, List.of(KEY), CompletedUpdates.NONE);
+            cluster.inject(0, new Input.Received<>(StateCluster.address(1), new StateMessage.Audit(poll)));
+            if (second == 10) cluster.put(0, StateKey.shared(KEY.namespace(), "43"), large);
+            cluster.runFor(SECOND);
+        }
+
+        assertThat(cluster.isConverged()).as("converged").isTrue();
+        assertThat(cluster.bytes - bytesBefore).isLessThan(60L * bytesPerSecond + 2 * large.length);
+    }
 }
