@@ -191,7 +191,8 @@ class ServicesTest {
 
     @GrapevineTest(nodes = 5, seeds = 3)
     void allNodesKnowTheServicesAndTheirHealth(SimulatedCluster cluster) {
-        // State learns of a new member up to half a gossip interval late. Until then it leaves its writes to anti-entropy.
+        // State learns of a new member up to half a gossip interval late. Until then it leaves its writes to
+        // anti-entropy.
         cluster.runFor(Duration.ofMillis(200));
         List<String> changes = new ArrayList<>();
         cluster.node(4).services().onChange(changes::add);

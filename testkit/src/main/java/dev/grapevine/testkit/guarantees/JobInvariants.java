@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +31,9 @@ import java.util.stream.Stream;
 /** Scheduled jobs. */
 final class JobInvariants {
     private static final long MAX_CLOCK_STEP_MILLIS = Duration.ofHours(3).toMillis();
+
+    /** For the group to learn that a clock is right again: a choice, of several lease renewals. */
+    private static final double CORRECTION_SECONDS = 30;
 
     /** The longest backoff, and some runs before it. */
     private static final double RETRY_SECONDS = 35;
@@ -99,34 +103,60 @@ final class JobInvariants {
 
     /** Returns the largest share of the participants that has been on machines whose clocks had jumped by more than this. */
     private static double wrongClocks(History history, double until, long millis) {
-        Map<Integer, Double> wrongSince = new HashMap<>();
-        for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class))
-            if (Math.abs(jump.fact().fromMillis() - jump.fact().toMillis()) > millis)
-                wrongSince.putIfAbsent(jump.instance().pod().machine(), jump.at());
-        if (wrongSince.isEmpty()) return 0;
+        List<WrongClock> wrong = wrongClockPeriods(history, millis);
+        if (wrong.isEmpty()) return 0;
         List<Tenure> sessions = GroupWorkload.sessions(history);
         return DoubleStream.concat(
-                        wrongSince.values().stream().mapToDouble(at -> at),
+                        wrong.stream().mapToDouble(clock -> clock.period.from()),
                         sessions.stream().flatMapToDouble(session -> DoubleStream.of(session.from, session.to)))
                 .filter(at -> at <= until)
                 // A member that leaves gives up its lease first, and its clock counts until the epoch ends.
                 .flatMap(at -> DoubleStream.of(
-                        shareOfWrong(sessions.stream().filter(session -> session.covers(at)), wrongSince, at),
+                        shareOfWrong(sessions.stream().filter(session -> session.covers(at)), wrong, at),
                         shareOfWrong(
                                 sessions.stream().filter(session -> session.covers(at) || isLeaving(session, at)),
-                                wrongSince,
+                                wrong,
                                 at)))
                 .max()
                 .orElse(0);
+    }
+
+    private record WrongClock(int machine, Period period) {}
+
+    /** A jump counts for ever, unless the next jump of that process undoes it. */
+    private static List<WrongClock> wrongClockPeriods(History history, long millis) {
+        List<WrongClock> wrong = new ArrayList<>();
+        Map<Instance, Event<Lifecycle.ClockJumped>> last = new LinkedHashMap<>();
+        for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class)) {
+            if (Math.abs(stepMillis(jump)) <= millis) continue;
+            Event<Lifecycle.ClockJumped> before = last.remove(jump.instance());
+            boolean undoes = before != null && stepMillis(before) == -stepMillis(jump);
+            if (before != null) wrong.add(wrongUntil(before, undoes ? jump.at() + CORRECTION_SECONDS : History.NEVER));
+            if (!undoes) last.put(jump.instance(), jump);
+        }
+        for (Event<Lifecycle.ClockJumped> jump : last.values()) wrong.add(wrongUntil(jump, History.NEVER));
+        return wrong;
+    }
+
+    private static long stepMillis(Event<Lifecycle.ClockJumped> jump) {
+        return jump.fact().toMillis() - jump.fact().fromMillis();
+    }
+
+    private static WrongClock wrongUntil(Event<Lifecycle.ClockJumped> jump, double until) {
+        return new WrongClock(jump.instance().pod().machine(), new Period(jump.at(), until));
     }
 
     private static boolean isLeaving(Tenure session, double at) {
         return session.owner.stoppedAt() <= session.to && session.to <= at && at < session.owner.endedAt();
     }
 
-    private static double shareOfWrong(Stream<Tenure> sessions, Map<Integer, Double> wrongSince, double at) {
+    private static double shareOfWrong(Stream<Tenure> sessions, List<WrongClock> wrong, double at) {
+        Set<Integer> machines = wrong.stream()
+                .filter(clock -> clock.period.overlaps(at, at))
+                .map(WrongClock::machine)
+                .collect(Collectors.toSet());
         return sessions.mapToInt(
-                        session -> wrongSince.getOrDefault(session.owner.pod().machine(), History.NEVER) <= at ? 1 : 0)
+                        session -> machines.contains(session.owner.pod().machine()) ? 1 : 0)
                 .average()
                 .orElse(0);
     }
