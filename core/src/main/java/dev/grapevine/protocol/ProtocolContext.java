@@ -130,6 +130,11 @@ public interface ProtocolContext {
         return false;
     }
 
+    /** Returns how many bytes of reliable messages, of all protocols, wait to be sent to this peer. */
+    default long backlogBytes(Address peer) {
+        return 0;
+    }
+
     /** Returns the internal limits, which never change. */
     default Limits limits() {
         return Limits.DEFAULT;

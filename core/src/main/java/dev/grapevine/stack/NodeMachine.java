@@ -615,6 +615,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public long backlogBytes(Address peer) {
+            return transport.backlogBytes(peer);
+        }
+
+        @Override
         public boolean isReceivingFrom(Address peer) {
             return transport.isReceivingFrom(peer);
         }

@@ -27,12 +27,15 @@ final class PeerLink {
     // A flow has ended after this long without an ack: TCP's least retransmission timeout (RFC 6298).
     static final long FLOW_NANOS = 1_000_000_000L;
 
+    static final long NOT_QUEUED = Long.MIN_VALUE;
+
     /** A batch that was sent and has not been acked. */
     static final class InFlight {
         final int bytes;
         final boolean isLarge; // above one datagram
         final long sentNanos;
         final boolean isRequested; // the peer retries, not this node
+        long queuedNanos = NOT_QUEUED; // when the transport took it for reliable delivery
         long dueNanos; // when to ask for its ack, or to forget it
         long resendNanos; // a request before this time has crossed it
         boolean isRetried; // if so, its ack is not used as an RTT sample (Karn's algorithm)
@@ -135,10 +138,14 @@ final class PeerLink {
         return pushes.isEmpty() ? null : new Next(pushes.removeFirst(), false);
     }
 
-    /** Returns whether a new batch would have to wait. */
+    /**
+     * Returns whether a new batch would have to wait. The transport's backlog counts too, because a peer that gets a batch from
+     * elsewhere acks it while the copy is still queued. Without a batch in flight, no ack would end that wait.
+     */
     boolean isWindowFull() {
         return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= context.windowBatches)
-                || bytesInFlight >= WINDOW_BYTES;
+                || bytesInFlight >= WINDOW_BYTES
+                || !inFlight.isEmpty() && context.node().backlogBytes(address) >= WINDOW_BYTES;
     }
 
     // ---- batches in flight
@@ -183,12 +190,14 @@ final class PeerLink {
         return Collections.unmodifiableMap(inFlight);
     }
 
-    void release(BatchId id) {
+    @Nullable
+    InFlight release(BatchId id) {
         InFlight batch = inFlight.remove(id);
         if (batch != null) bytesInFlight -= batch.bytes;
         Invariant.check(
                 inFlight.isEmpty() ? bytesInFlight == 0 : bytesInFlight >= 0,
                 "the bytes in flight are those of the unacked batches");
+        return batch;
     }
 
     /** Removes batches {@code first..last} from the window. Returns the newest of them. */

@@ -134,7 +134,7 @@ final class PublisherLog {
     Address parent;
 
     int hops; // hop count of the newest pushed batch
-    long pushedNanos; // when the newest pushed batch arrived
+    long pushedNanos = Long.MIN_VALUE / 2; // when the newest pushed batch arrived
     int misses; // consecutive batches requested from peers other than the parent
     long lagNanos; // recent maximum delay of a push after its announcement
 

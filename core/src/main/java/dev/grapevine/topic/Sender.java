@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Sends batches to peers by eager push, lazy announcement or on request, within each link's window, and retries. */
 record Sender(TopicContext context, GapRepair gapRepair) {
@@ -120,6 +121,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         Payload payload = new Payload(
                 log.key, publisher, batch.hops, age, guessed, isRequested, new Batch(batch.data.end(), runs));
         boolean isReliable = context.send(link.address, payload, link.isStreaming(log.key, context.nowNanos));
+        pending.queuedNanos = isReliable ? context.nowNanos : PeerLink.NOT_QUEUED;
         long transitNanos =
                 (isRequested ? context.settings.requestTimeoutNanos() : context.settings.ackDelayNanos()) / 2;
         pending.resendNanos = context.nowNanos
@@ -237,8 +239,19 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         if (newest != null && newest.isLarge) link.onLargeAcked(context.nowNanos);
         if (newest != null && !newest.isRetried && !newest.isRequested)
             context.addDelaySample(context.nowNanos - newest.sentNanos);
-        for (long number : acked.selective()) link.release(new BatchId(log.key, number));
+        restartTimeoutsBehind(newest, link);
+        for (long number : acked.selective()) restartTimeoutsBehind(link.release(new BatchId(log.key, number)), link);
         onReleased(link);
+    }
+
+    /** The transport keeps the order, so a batch is not late while those before it arrive (RFC 6298, 5.3). */
+    private void restartTimeoutsBehind(PeerLink.@Nullable InFlight acked, PeerLink link) {
+        if (acked == null || acked.queuedNanos == PeerLink.NOT_QUEUED) return;
+        for (PeerLink.InFlight pending : link.inFlight().values()) {
+            if (pending.queuedNanos < acked.queuedNanos) continue;
+            pending.resendNanos = context.nowNanos + reliableAllowanceNanos(pending.bytes);
+            pending.dueNanos = Math.max(pending.dueNanos, pending.resendNanos);
+        }
     }
 
     /** A child that acks a batch which this node lacks has already waited for the tree, so this node waits less. */
@@ -301,6 +314,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         for (PeerLink.InFlight pending : link.inFlight().values()) {
             pending.dueNanos = Math.min(pending.dueNanos, due);
             pending.resendNanos = context.nowNanos;
+            pending.queuedNanos = PeerLink.NOT_QUEUED;
         }
         if (due < link.retryNanos) retryAt(link, due);
     }

@@ -571,6 +571,29 @@ class TopicProtocolTest {
         assertThat(tick(1_300 * MS)).contains(send(C, new Want(KEY, 10, 10, false)));
     }
 
+    /** The only child, C, is dead. D was behind it, is no neighbor, and has fetched a batch from this node. */
+    @Test
+    void aRelayWhoseChildIsSilentPushesToAFetcherAndReportsItsLimit() {
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 64 << 20, 86_400_000L * MS, false));
+        for (Address peer : List.of(B, C)) setNeighborStatus(peer, Status.ALIVE, 0);
+        Messages large = Messages.of(new byte[(int) INITIAL_LIMIT]);
+        Batch first = Batches.after(Batches.end(0), large);
+        Batch second = Batches.after(first.end(), large);
+        PublisherId other = new PublisherId("p", 9, Guarantee.RELIABLE, 60_000);
+        receive(B, pushed(other, 1), 0);
+        receive(B, new Payload(KEY, REMOTE, 0, 0, false, first), 0);
+        receive(C, new Want(KEY, 1, 1, true), 0);
+        for (long now = 0; now <= 11_000 * MS; now += 5 * MS) tick(now);
+        receive(D, new Want(KEY, 1, 1, false), 11_000 * MS);
+        receive(D, ack(KEY, 1, first.end().offset()), 11_000 * MS);
+
+        receive(B, new Payload(KEY, REMOTE, 0, 0, false, second), 11_000 * MS);
+
+        assertThat(receive(B, new TopicMessage.WindowProbe(KEY), 11_000 * MS))
+                .contains(send(B, ack(KEY, 2, first.end().offset() + INITIAL_LIMIT)));
+        assertThat(node.context.logs.values()).allMatch(log -> log.pushesTo(D));
+    }
+
     @Test
     void aLargeBatchOnASlowLinkIsReportedUntilItsAck() {
         receive(B, new Payload(KEY, REMOTE, 0, 0, false, Batches.single(1, new byte[1 << 20])), 0);
@@ -878,9 +901,18 @@ class TopicProtocolTest {
         TopicMessage ahead = new TopicMessage.Watermarks(List.of(new TopicMessage.Watermark(KEY, 9)));
         receive(B, payload(1, 0), 0);
         handle(new Input.CommandReceived<>(1, new TopicCommand.Pause(1, "t")), 0);
-        assertThat(sends(receive(C, ahead, 0), Want.class, C)).isFalse();
-        handle(new Input.CommandReceived<>(2, new TopicCommand.Resume(1)), 0);
-        assertThat(sends(receive(C, ahead, 0), Want.class, C)).isTrue();
+        assertThat(sends(receive(C, ahead, 1_000 * MS), Want.class, C)).isFalse();
+        handle(new Input.CommandReceived<>(2, new TopicCommand.Resume(1)), 1_000 * MS);
+        assertThat(sends(receive(C, ahead, 1_000 * MS), Want.class, C)).isTrue();
+    }
+
+    @Test
+    void whileItsParentPushesANodeCatchesUpOnlyOnGaps() {
+        TopicMessage ahead = new Watermarks(List.of(new Watermark(KEY, 9)));
+        receive(B, payload(1, 0), 0);
+        receive(B, payload(3, 0), 1_000 * MS);
+        assertThat(receive(C, ahead, 1_000 * MS)).containsExactly(send(C, new Want(KEY, 2, 2, false)));
+        assertThat(receive(C, ahead, 1_400 * MS)).contains(send(C, new Want(KEY, 4, 9, false)));
     }
 
     @Test
@@ -937,9 +969,9 @@ class TopicProtocolTest {
     void aCatchUpTurnsToAnotherPeerAsSoonAsTheFirstHasEvictedTheMessages() {
         TopicMessage ahead = new TopicMessage.Watermarks(List.of(new TopicMessage.Watermark(KEY, 9)));
         receive(B, payload(1, 0), 0);
-        receive(C, ahead, 0);
-        receive(C, Batches.gone(REMOTE, Batches.end(5), 0, 0), 0);
-        assertThat(sends(receive(D, ahead, 0), Want.class, D)).isTrue();
+        receive(C, ahead, 1_000 * MS);
+        receive(C, Batches.gone(REMOTE, Batches.end(5), 0, 0), 1_000 * MS);
+        assertThat(sends(receive(D, ahead, 1_000 * MS), Want.class, D)).isTrue();
     }
 
     @ParameterizedTest

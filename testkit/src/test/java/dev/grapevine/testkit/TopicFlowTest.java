@@ -259,6 +259,23 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 1_001, CUT_OFF);
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
+    void norDoesABestEffortFlood(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, SMALL_HEAP);
+        TopicOptions bestEffort = TopicOptions.DEFAULT.withGuarantee(Guarantee.BEST_EFFORT);
+        for (Grapevine node : cluster.nodes())
+            node.topic("flood", Codec.BYTES, bestEffort).onMessage(message -> {});
+        Publisher flood =
+                new Publisher(cluster, cluster.node(0).topic("flood", Codec.BYTES, bestEffort), 1_000, 60 * KIB);
+        cluster.runUntil(() -> flood.accepted >= 100, CUT_OFF);
+        Fault dropped = cluster.dropUdp(1);
+        new Publisher(cluster, 1, 1, 8);
+        cluster.runFor(Duration.ofMillis(1));
+        dropped.heal();
+        awaitAll(cluster, subscribers, 1, CUT_OFF);
+    }
+
     /** Up to three floods and a trickle, while one fault lasts for less than the cut-off time or a node crashes. */
     @GrapevineTest(nodes = 10, seeds = 1)
     @Tag("slow")
@@ -300,6 +317,43 @@ class TopicFlowTest {
             default -> cluster.after(length, cluster.partition(node, other)::heal);
         }
         awaitAll(cluster, subscribers.subList(0, 9), earlier + floods * each + 100, Duration.ofMinutes(5));
+    }
+
+    /**
+     * At 10 Mbit/s the publisher's six links need 10 s for their windows. So batches wait for longer than their timeout, and
+     * anti-entropy finds every member behind the publisher.
+     */
+    @GrapevineTest(nodes = 14, seeds = 1)
+    @Tag("slow")
+    void batchesThatWaitForASlowUplinkAreNeitherRetransmittedNorFetched(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribeAtTenMegabits(cluster);
+        new Publisher(cluster, 0, 120, 50 * KIB);
+        awaitAll(cluster, subscribers, 120, Duration.ofMinutes(1));
+        assertThat(sum(cluster, "topic_payloads_out") / (13 * 120.0)).isBetween(1.0, 1.1);
+    }
+
+    /** One child shares its connection with RPCs, falls behind, and acks the batches that it has fetched from the others. */
+    @GrapevineTest(nodes = 6, seeds = 1)
+    @Tag("slow")
+    void batchesThatAreAckedBeforeTheyArriveDoNotOverfillTheConnection(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribeAtTenMegabits(cluster);
+        cluster.node(1).rpc().method("m", Codec.BYTES, Codec.STRING).onRequest(request -> request.respond(""));
+        new Publisher(cluster, 0, 300, 50 * KIB);
+        while (cluster.node(1).metrics().get("topic_messages_delivered") < 200)
+            cluster.node(0)
+                    .rpc()
+                    .method("m", Codec.BYTES, Codec.STRING)
+                    .request("node-1", new byte[100 * KIB], Duration.ofSeconds(30))
+                    .join();
+        awaitAll(cluster, subscribers, 300, Duration.ofMinutes(1));
+        assertThat(sum(cluster, "topic_payloads_out")).as("two copies at most").isLessThan(2 * 5 * 300);
+    }
+
+    private static List<Subscriber> subscribeAtTenMegabits(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, 1 << 30);
+        cluster.runFor(Duration.ofSeconds(1));
+        for (int i = 0; i < subscribers.size(); i++) cluster.simulation().bandwidth(cluster.host(i), 1_250_000);
+        return subscribers;
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)

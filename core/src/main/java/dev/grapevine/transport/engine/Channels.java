@@ -61,6 +61,11 @@ final class Channels {
         return sender != null && !sender.isIdle();
     }
 
+    long backlogBytes(Address peer) {
+        ChannelSender sender = senders.get(peer);
+        return sender == null ? 0 : sender.unsentBytes();
+    }
+
     /** Returns false if the backlog is full. */
     boolean send(Address peer, Encodable messages) {
         ChannelSender sender = senders.get(peer);

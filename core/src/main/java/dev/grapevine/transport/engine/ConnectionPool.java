@@ -73,6 +73,11 @@ final class ConnectionPool {
         return connection != null && connection.isReady();
     }
 
+    long backlogBytes(Address peer) {
+        PooledConnection connection = byPeer.get(peer);
+        return connection == null ? 0 : connection.backlogBytes();
+    }
+
     /** Sends messages as one packet. Returns false if there is no room for them. */
     boolean send(Address peer, Encodable messages, boolean isReliable) {
         PooledConnection connection = find(peer);

@@ -115,10 +115,13 @@ final class PooledConnection implements Stream.Handler {
 
     // ---- sending
 
+    long backlogBytes() {
+        return queuedBytes + (stream == null ? 0 : stream.writtenBytes - Math.max(drainedEnd, ackedEnd));
+    }
+
     /** Sends messages as one packet. Returns false if the backlog is full. */
     boolean send(Encodable messages, boolean isReliable) {
-        long backlog = stream == null ? 0 : stream.writtenBytes - Math.max(drainedEnd, ackedEnd);
-        if (queuedBytes + backlog > context.maxQueuedBytes) return false;
+        if (backlogBytes() > context.maxQueuedBytes) return false;
         replacesUdp |= !isReliable;
         if (stream != null && stream.isReady()) {
             write(stream, messages, isReliable);

@@ -345,6 +345,11 @@ public final class Transport {
         return members <= ConnectionPool.MAX_OPENED;
     }
 
+    /** Returns how many bytes wait to be sent to this peer. */
+    public long backlogBytes(Address peer) {
+        return pool.backlogBytes(peer) + channels.backlogBytes(peer);
+    }
+
     /** Returns whether a reliable message from this peer has arrived in part, and has not stalled. */
     public boolean isReceivingFrom(Address peer) {
         return pool.isReceivingFrom(peer) || channels.isReceivingFrom(peer);
