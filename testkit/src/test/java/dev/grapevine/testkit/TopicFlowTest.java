@@ -339,7 +339,7 @@ class TopicFlowTest {
         List<Subscriber> subscribers = subscribeAtTenMegabits(cluster);
         cluster.node(1).rpc().method("m", Codec.BYTES, Codec.STRING).onRequest(request -> request.respond(""));
         new Publisher(cluster, 0, 300, 50 * KIB);
-        while (cluster.node(1).metrics().get("topic_messages_delivered") < 200)
+        while (cluster.node(1).metrics().get("topic_messages_delivered") < 300)
             cluster.node(0)
                     .rpc()
                     .method("m", Codec.BYTES, Codec.STRING)
@@ -350,7 +350,7 @@ class TopicFlowTest {
     }
 
     private static List<Subscriber> subscribeAtTenMegabits(SimulatedCluster cluster) {
-        List<Subscriber> subscribers = subscribe(cluster, 1 << 30);
+        List<Subscriber> subscribers = subscribe(cluster, 512 << 20);
         cluster.runFor(Duration.ofSeconds(1));
         for (int i = 0; i < subscribers.size(); i++) cluster.simulation().bandwidth(cluster.host(i), 1_250_000);
         return subscribers;
