@@ -58,7 +58,8 @@ final class RateLimitInvariants {
                 checks.require(
                         excess <= 0
                                 || excess <= burst * lostLeases(history, sessions, from, to)
-                                || Quorums.excusesTwoOwners(history, checks, to),
+                                || allowed.subList(first, last + 1).stream()
+                                        .anyMatch(event -> Quorums.excusesTwoOwners(history, checks, event.at())),
                         to,
                         "limiter=closed",
                         () -> count + " requests have passed in " + (to - from) + " s");

@@ -157,6 +157,14 @@ class GuaranteesTest {
         assertThat(report.excuses()).containsKey("second-cold-start");
     }
 
+    /** A newcomer whose port is blocked starts a second ring, with a bucket of its own. A period that is checked ends after it has left. */
+    @Test
+    void requestsThatASecondRingHasPassedAreExcusedAlsoAfterItHasEnded() {
+        var report = new Checker().replay("seed=4842079 members=1 rate-limits bad-rollout(4.451,46,1)");
+        report.assertPassed();
+        assertThat(report.excuses()).containsKey("second-cold-start");
+    }
+
     /** A node that was alone for three times maxSeparation meets a newcomer, and both then meet the deleter. */
     @Test
     @Tag("nightly")
