@@ -55,9 +55,10 @@ record Acks(TopicContext context, FlowControl flow) {
         context.send(to, new TopicMessage.Ack(List.of(acked(log, to, log.contiguousUpTo(), selective))));
     }
 
-    /** Acks only the batch {@code number} of a publisher that this node has nothing of. */
+    /** Acks only the batch {@code number}, or none if that is 0, of a publisher that this node has nothing of. */
     void ackWithoutLog(long publisher, Address to, long number) {
-        context.send(to, new TopicMessage.Ack(List.of(new Acked(publisher, 0, List.of(number), 0, List.of()))));
+        List<Long> selective = number > 0 ? List.of(number) : List.of();
+        context.send(to, new TopicMessage.Ack(List.of(new Acked(publisher, 0, selective, 0, List.of()))));
     }
 
     /** Sends the parent a window update if it needs one. */

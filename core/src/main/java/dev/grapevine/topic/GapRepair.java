@@ -209,12 +209,8 @@ final class GapRepair {
     private long pushExpectedUntilNanos(PublisherLog log, BatchId id, Missing entry) {
         if (log.pushedNanos <= entry.sinceNanos) return 0;
         if (id.number() < log.highest) return entry.graceUntilNanos;
-        return Math.max(entry.graceUntilNanos, Math.min(pushesStallNanos(log), entry.sinceNanos + MAX_LAG_NANOS));
-    }
-
-    /** Returns when the parent no longer counts as making progress, unless it pushes another batch. */
-    private long pushesStallNanos(PublisherLog log) {
-        return log.pushedNanos + context.adaptiveTimeout(context.settings.graftTimeoutNanos());
+        long stalledNanos = log.pushedNanos + context.adaptiveTimeout(context.settings.graftTimeoutNanos());
+        return Math.max(entry.graceUntilNanos, Math.min(stalledNanos, entry.sinceNanos + MAX_LAG_NANOS));
     }
 
     /** Postpones the requests for batches that are on their way, here and in the subtree that waits for them too. */
@@ -483,7 +479,7 @@ final class GapRepair {
         long rangeStart = -1;
         long last = Math.min(remote.top(), low + context.maxAhead);
         // While the parent pushes, newer batches are in its queue. Copies would only add to the load that delays them.
-        if (log != null && context.nowNanos < pushesStallNanos(log)) last = Math.min(last, log.highest);
+        if (log != null && context.nowNanos < log.pushedNanos + MAX_LAG_NANOS) last = Math.min(last, log.highest);
         for (long number = low + 1; number <= last + 1 && (wanted < batchesPerRequest || rangeStart >= 0); number++) {
             boolean isMissing = number <= last && wanted < batchesPerRequest && (log == null || !log.hasSeen(number));
             if (isMissing) {

@@ -87,6 +87,8 @@ final class PeerLink {
     private final LinkedHashSet<BatchId> pushes = new LinkedHashSet<>();
     private final Map<BatchId, InFlight> inFlight = new LinkedHashMap<>();
     private long bytesInFlight;
+    private long queuedNanos = NOT_QUEUED; // of the last batch that went reliably,
+    private long queuedBytes; // and the backlog up to its end
     private long flowUntilNanos = Long.MIN_VALUE;
 
     PeerLink(TopicContext context, Address address) {
@@ -145,7 +147,20 @@ final class PeerLink {
     boolean isWindowFull() {
         return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= context.windowBatches)
                 || bytesInFlight >= WINDOW_BYTES
-                || !inFlight.isEmpty() && context.node().backlogBytes(address) >= WINDOW_BYTES;
+                || !inFlight.isEmpty() && backlogBytes() >= WINDOW_BYTES;
+    }
+
+    /** Returns the transport's backlog for this peer, with the batches that it will get at the end of this input. */
+    long backlogBytes() {
+        long bytes = context.node().backlogBytes(address);
+        return context.nowNanos == queuedNanos ? Math.max(bytes, queuedBytes) : bytes;
+    }
+
+    /** Notes a batch that goes reliably. */
+    void onQueued(InFlight batch) {
+        queuedBytes = backlogBytes() + batch.bytes;
+        queuedNanos = context.nowNanos;
+        batch.queuedNanos = queuedNanos;
     }
 
     // ---- batches in flight

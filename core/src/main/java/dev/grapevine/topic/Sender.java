@@ -71,7 +71,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
             PeerLink.InFlight pending = link.inFlight().get(id);
             if (pending == null || pending.isFiltered) {
                 link.queueRequest(id);
-            } else if (context.nowNanos >= pending.resendNanos) {
+            } else if (context.nowNanos >= pending.resendNanos && link.backlogBytes() < PeerLink.WINDOW_BYTES) {
                 pending.isRetried = true;
                 transmit(log, batch, batch.data.runs(), link, pending, true);
             }
@@ -98,7 +98,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
                     log.isReliable() ? context.settings.ackTimeoutNanos() : context.settings.graftTimeoutNanos();
             pending.dueNanos = context.nowNanos
                     + context.adaptiveTimeout(timeoutNanos)
-                    + (pending.isLarge ? reliableAllowanceNanos(bytes) : 0);
+                    + (pending.isLarge ? reliableAllowanceNanos(bytes, link.backlogBytes()) : 0);
             pending.isFiltered = !next.isRequested() && runs.lacks(TopicFilter.ALL);
             transmit(log, batch, runs, link, pending, next.isRequested());
             link.add(next.id(), pending);
@@ -121,11 +121,13 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         Payload payload = new Payload(
                 log.key, publisher, batch.hops, age, guessed, isRequested, new Batch(batch.data.end(), runs));
         boolean isReliable = context.send(link.address, payload, link.isStreaming(log.key, context.nowNanos));
-        pending.queuedNanos = isReliable ? context.nowNanos : PeerLink.NOT_QUEUED;
+        long backlogBytes = link.backlogBytes();
+        if (isReliable) link.onQueued(pending);
+        else pending.queuedNanos = PeerLink.NOT_QUEUED;
         long transitNanos =
                 (isRequested ? context.settings.requestTimeoutNanos() : context.settings.ackDelayNanos()) / 2;
         pending.resendNanos = context.nowNanos
-                + (isReliable ? reliableAllowanceNanos(pending.bytes) : context.withDelay(transitNanos));
+                + (isReliable ? reliableAllowanceNanos(pending.bytes, backlogBytes) : context.withDelay(transitNanos));
         if (pending.bytes > SLOW_BATCH_BYTES)
             context.setNoLater(Task.REPORT_TRANSIT, context.nowNanos + context.settings.ackDelayNanos());
         if (isRequested) batch.addHolder(link.address);
@@ -147,10 +149,12 @@ record Sender(TopicContext context, GapRepair gapRepair) {
     }
 
     // Returns the extra timeout for a batch that goes reliably, so that the transport retransmits it.
-    private static long reliableAllowanceNanos(int bytes) {
+    private static long reliableAllowanceNanos(int bytes, long backlogBytes) {
         // The receiver of a large one waits as long, which lets a whole window pass at 500 kbit/s.
         return TopicProtocol.CUT_OFF_NANOS / 2
-                + (bytes > SLOW_BATCH_BYTES ? PeerLink.WINDOW_BYTES * 16_000L : bytes * PeerLink.NANOS_PER_BYTE);
+                + (bytes > SLOW_BATCH_BYTES
+                        ? PeerLink.WINDOW_BYTES * 16_000L
+                        : (backlogBytes + bytes) * PeerLink.NANOS_PER_BYTE);
     }
 
     private void retryAt(PeerLink link, long nanos) {
@@ -249,7 +253,8 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         if (acked == null || acked.queuedNanos == PeerLink.NOT_QUEUED) return;
         for (PeerLink.InFlight pending : link.inFlight().values()) {
             if (pending.queuedNanos < acked.queuedNanos) continue;
-            pending.resendNanos = context.nowNanos + reliableAllowanceNanos(pending.bytes);
+            pending.resendNanos =
+                    Math.max(pending.resendNanos, context.nowNanos + reliableAllowanceNanos(pending.bytes, 0));
             pending.dueNanos = Math.max(pending.dueNanos, pending.resendNanos);
         }
     }

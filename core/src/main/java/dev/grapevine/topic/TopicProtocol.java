@@ -359,6 +359,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             case TopicMessage.WindowProbe(long publisher) -> {
                 PublisherLog log = context.logs.get(publisher);
                 if (log != null) acks.ackNow(log, from, 0);
+                else acks.ackWithoutLog(publisher, from, 0); // the first batch may still be on its way
             }
             case TopicMessage.Compare compare -> gapRepair.onCompare(from, compare.ageMillis(), compare.hashes());
             case TopicMessage.Watermarks(List<Watermark> watermarks) -> {

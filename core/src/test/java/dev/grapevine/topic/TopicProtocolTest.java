@@ -63,8 +63,17 @@ class TopicProtocolTest {
     private static final long INITIAL_LIMIT = 256 << 10; // of a neighbor yet to ack
     private static final long WINDOW = 1 << 20; // half of the retention
 
-    /** A protocol context with a fixed time and member count. */
-    private record FixedContext(long nowNanos, int liveMembers) implements ProtocolContext {
+    /** A protocol context with a fixed time, member count and backlog for every peer. */
+    private record FixedContext(long nowNanos, int liveMembers, long backlogBytes) implements ProtocolContext {
+        FixedContext(long nowNanos, int liveMembers) {
+            this(nowNanos, liveMembers, 0);
+        }
+
+        @Override
+        public long backlogBytes(Address peer) {
+            return backlogBytes;
+        }
+
         @Override
         public long epochMillis() {
             return nowNanos / MS;
@@ -118,6 +127,8 @@ class TopicProtocolTest {
     private TopicProtocol node =
             new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 64 << 20, 86_400_000L * MS, true));
 
+    private long backlogBytes;
+
     @BeforeEach
     void threeNeighbors() {
         for (Address peer : List.of(B, C, D)) setNeighborStatus(peer, Status.ALIVE, 0);
@@ -137,8 +148,8 @@ class TopicProtocolTest {
     /** Handles an input, followed by a tick as in a real node. */
     private List<Effect<TopicMessage>> handle(Input<TopicMessage, TopicCommand> input, long nowNanos) {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        node.handle(input, new FixedContext(nowNanos, 4), effects);
-        node.handle(new Input.Tick<>(), new FixedContext(nowNanos, 4), effects);
+        node.handle(input, new FixedContext(nowNanos, 4, backlogBytes), effects);
+        node.handle(new Input.Tick<>(), new FixedContext(nowNanos, 4, backlogBytes), effects);
         return effects;
     }
 
@@ -440,9 +451,9 @@ class TopicProtocolTest {
     @Test
     void aNodeThatIsBehindRequestsTheMissingMessages() {
         receive(B, payload(1, 0), 0);
-        assertThat(receive(C, new Watermarks(List.of(new Watermark(KEY, 4))), 1_000 * MS))
+        assertThat(receive(C, new Watermarks(List.of(new Watermark(KEY, 4))), 3_000 * MS))
                 .contains(send(C, new Want(KEY, 2, 4, false)));
-        assertThat(receive(D, new Watermarks(List.of(new Watermark(KEY, 4))), 1_001 * MS))
+        assertThat(receive(D, new Watermarks(List.of(new Watermark(KEY, 4))), 3_001 * MS))
                 .isEmpty(); // C was asked just now
     }
 
@@ -592,6 +603,42 @@ class TopicProtocolTest {
         assertThat(receive(B, new TopicMessage.WindowProbe(KEY), 11_000 * MS))
                 .contains(send(B, ack(KEY, 2, first.end().offset() + INITIAL_LIMIT)));
         assertThat(node.context.logs.values()).allMatch(log -> log.pushesTo(D));
+    }
+
+    /** The backlog consists of copies that C has acked already. Behind them, a batch needs 8 s at 2 Mbit/s. */
+    @Test
+    void batchesAndRetransmissionsWaitForTheBacklogOfTheTransport() {
+        Position end = Batches.end(0);
+        for (int i = 0; i < 9; i++) {
+            Batch batch = Batches.after(end, Messages.of(new byte[50_000]));
+            receive(B, new Payload(KEY, REMOTE, 0, 0, false, batch), 0);
+            end = batch.end();
+        }
+        backlogBytes = PeerLink.WINDOW_BYTES - 120_000;
+        assertThat(payloads(receive(C, new Want(KEY, 1, 9, true), 0))).isEqualTo(3);
+        for (int i = 1; i <= 3; i++) receive(C, ack(KEY, 9), i); // it gets the other six, and acks them
+        Batch last = Batches.after(end, Messages.of(new byte[50_000]));
+        assertThat(payloads(receive(B, new Payload(KEY, REMOTE, 0, 0, false, last), 2 * MS)))
+                .isEqualTo(1);
+
+        Want again = new Want(KEY, 10, 10, false);
+        assertThat(payloads(receive(C, again, 8_000 * MS))).isZero();
+        backlogBytes = PeerLink.WINDOW_BYTES;
+        assertThat(payloads(receive(C, again, 20_000 * MS))).isZero();
+        backlogBytes = 0;
+        assertThat(payloads(receive(C, again, 20_001 * MS))).isEqualTo(1);
+    }
+
+    /** Otherwise its parent would take it for dead, and have all members fetch the batch over the same slow uplink. */
+    @Test
+    void aNodeAnswersAProbeBeforeThePublishersFirstBatchHasArrived() {
+        assertThat(receive(B, new TopicMessage.WindowProbe(KEY), 0)).containsExactly(send(B, ack(KEY, 0, 0)));
+    }
+
+    private static long payloads(List<Effect<TopicMessage>> effects) {
+        return effects.stream()
+                .filter(effect -> effect instanceof Effect.Send<TopicMessage> send && send.message() instanceof Payload)
+                .count();
     }
 
     @Test
@@ -901,9 +948,9 @@ class TopicProtocolTest {
         TopicMessage ahead = new TopicMessage.Watermarks(List.of(new TopicMessage.Watermark(KEY, 9)));
         receive(B, payload(1, 0), 0);
         handle(new Input.CommandReceived<>(1, new TopicCommand.Pause(1, "t")), 0);
-        assertThat(sends(receive(C, ahead, 1_000 * MS), Want.class, C)).isFalse();
-        handle(new Input.CommandReceived<>(2, new TopicCommand.Resume(1)), 1_000 * MS);
-        assertThat(sends(receive(C, ahead, 1_000 * MS), Want.class, C)).isTrue();
+        assertThat(sends(receive(C, ahead, 3_000 * MS), Want.class, C)).isFalse();
+        handle(new Input.CommandReceived<>(2, new TopicCommand.Resume(1)), 3_000 * MS);
+        assertThat(sends(receive(C, ahead, 3_000 * MS), Want.class, C)).isTrue();
     }
 
     @Test
@@ -912,7 +959,7 @@ class TopicProtocolTest {
         receive(B, payload(1, 0), 0);
         receive(B, payload(3, 0), 1_000 * MS);
         assertThat(receive(C, ahead, 1_000 * MS)).containsExactly(send(C, new Want(KEY, 2, 2, false)));
-        assertThat(receive(C, ahead, 1_400 * MS)).contains(send(C, new Want(KEY, 4, 9, false)));
+        assertThat(receive(C, ahead, 4_000 * MS)).contains(send(C, new Want(KEY, 4, 9, false)));
     }
 
     @Test
@@ -969,9 +1016,9 @@ class TopicProtocolTest {
     void aCatchUpTurnsToAnotherPeerAsSoonAsTheFirstHasEvictedTheMessages() {
         TopicMessage ahead = new TopicMessage.Watermarks(List.of(new TopicMessage.Watermark(KEY, 9)));
         receive(B, payload(1, 0), 0);
-        receive(C, ahead, 1_000 * MS);
-        receive(C, Batches.gone(REMOTE, Batches.end(5), 0, 0), 1_000 * MS);
-        assertThat(sends(receive(D, ahead, 1_000 * MS), Want.class, D)).isTrue();
+        receive(C, ahead, 3_000 * MS);
+        receive(C, Batches.gone(REMOTE, Batches.end(5), 0, 0), 3_000 * MS);
+        assertThat(sends(receive(D, ahead, 3_000 * MS), Want.class, D)).isTrue();
     }
 
     @ParameterizedTest

@@ -332,6 +332,16 @@ class TopicFlowTest {
         assertThat(sum(cluster, "topic_payloads_out") / (13 * 120.0)).isBetween(1.0, 1.1);
     }
 
+    /** The first one needs over 4 s to reach the six children, which know nothing of the publisher meanwhile. */
+    @GrapevineTest(nodes = 14, seeds = 1)
+    @Tag("slow")
+    void neitherAreTheFirstLargeBatches(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribeAtTenMegabits(cluster);
+        new Publisher(cluster, 0, 4, 900 * KIB);
+        awaitAll(cluster, subscribers, 4, Duration.ofMinutes(1));
+        assertThat(sum(cluster, "topic_payloads_out") / (13 * 4.0)).isBetween(1.0, 1.25);
+    }
+
     /** One child shares its connection with RPCs, falls behind, and acks the batches that it has fetched from the others. */
     @GrapevineTest(nodes = 6, seeds = 1)
     @Tag("slow")
