@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.guarantees.RateLimitWorkload.Decided;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance;
@@ -92,6 +93,13 @@ final class RateLimitInvariants {
                         () -> event.instance() + " gets no decision");
     }
 
+    /** A member with too many requests under way passes its share by itself, which is at least one request in a period. */
+    private static double sharesAtOverload(History history, double from, double window) {
+        if (!history.setup().limits().containsKey(Limit.PENDING_CHARGES)) return 0;
+        long members = Quorums.participantsBetween(history, from, from + window).count();
+        return Math.max(BURST, members) * (1 + RATE * window / BURST);
+    }
+
     private static void limitDegradesGradually(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         List<Event<Decided>> allowed = allowed(history, RateLimitWorkload.OPEN);
@@ -105,7 +113,7 @@ final class RateLimitInvariants {
                         .filter(event -> event.fact().since() >= from && event.at() <= from + window)
                         .count();
                 checks.require(
-                        count <= 2 * (BURST + RATE * window),
+                        count <= 2 * (BURST + RATE * window) + sharesAtOverload(history, from, window),
                         from,
                         "limiter=open",
                         () -> count + " requests pass a limit of 3 per 10 s in " + window + " s");

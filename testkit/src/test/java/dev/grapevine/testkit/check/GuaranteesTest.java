@@ -165,6 +165,15 @@ class GuaranteesTest {
         assertThat(report.excuses()).containsKey("second-cold-start");
     }
 
+    /** Nine members may have two requests under way each. While the owner is paused, each passes one of a limit of three. */
+    @Test
+    @Tag("nightly")
+    void overloadedMembersPassTheirSharesOfARateLimit() {
+        new Checker()
+                .replay("seed=4861064 members=9 rate-limits pending-charges=2 settle(0,0,0) pause(3.38,5,2)")
+                .assertPassed();
+    }
+
     /** A node that was alone for three times maxSeparation meets a newcomer, and both then meet the deleter. */
     @Test
     @Tag("nightly")
