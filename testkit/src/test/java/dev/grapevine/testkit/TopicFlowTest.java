@@ -349,7 +349,7 @@ class TopicFlowTest {
         List<Subscriber> subscribers = subscribeAtTenMegabits(cluster);
         cluster.node(1).rpc().method("m", Codec.BYTES, Codec.STRING).onRequest(request -> request.respond(""));
         new Publisher(cluster, 0, 300, 50 * KIB);
-        while (cluster.node(1).metrics().get("topic_messages_delivered") < 300)
+        while (subscribers.get(1).received + subscribers.get(1).lost < 300)
             cluster.node(0)
                     .rpc()
                     .method("m", Codec.BYTES, Codec.STRING)
