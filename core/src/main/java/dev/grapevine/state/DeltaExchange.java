@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Encoded;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,7 @@ final class DeltaExchange {
         offerStreams(from, versions);
         boolean isGossip = outbox.hasSpareGossipBytes();
         if (!isGossip && !outbox.hasBulkBytes()) pulls.onRequest(from, versions);
-        else if (!sendIfSmall(from, versions, isGossip)) outbox.offer(from, versions.keySet(), false);
+        else if (!sendIfSmall(from, versions, isGossip)) offer(from, versions.keySet(), false);
     }
 
     /**
@@ -74,7 +75,13 @@ final class DeltaExchange {
         List<Long> streams =
                 versions.keySet().stream().filter(puller::hasStream).toList();
         streams.forEach(versions::remove);
-        if (!streams.isEmpty()) outbox.offer(to, streams, true);
+        offer(to, streams, true);
+    }
+
+    private void offer(Address to, Collection<Long> origins, boolean isStream) {
+        List<Long> offered =
+                origins.stream().filter(origin -> pulls.hasRoomFor(to, origin)).toList();
+        if (!offered.isEmpty()) outbox.offer(to, offered, isStream);
     }
 
     private boolean sendIfSmall(Address to, Map<Long, Long> versions, boolean isGossip) {

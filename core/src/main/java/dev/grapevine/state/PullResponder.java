@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Answers the pulls of peers ({@link DeltaPuller}), in turn. A pull that finds nothing new in a stream is held (long
@@ -28,10 +29,14 @@ final class PullResponder {
     private record Waiting(
             int pullId, int maxBytes, Map<Long, Long> versions, List<VersionRange> held, long untilNanos) {}
 
+    /** The origins in a peer's last pull or keepalive. */
+    private record Puller(Set<Long> origins, long heardNanos) {}
+
     private final ReplicaContext context;
     private final Outbox outbox;
     private final DeltaPuller puller;
     private final Map<Address, Waiting> waiting = new LinkedHashMap<>();
+    private final LinkedHashMap<Address, Puller> pullers = new LinkedHashMap<>(); // longest silent first
     private Fields buffer = Fields.growingWriter();
 
     PullResponder(ReplicaContext context, Outbox outbox, DeltaPuller puller) {
@@ -41,13 +46,28 @@ final class PullResponder {
     }
 
     void onPull(Address from, Pull pull) {
-        if (pull.maxBytes() == 0) return;
-        add(
-                from,
-                pull.id(),
-                Math.min(pull.maxBytes(), PullWindow.MAX_BYTES),
-                OriginVersion.byOrigin(pull.versions()),
-                pull.held());
+        Map<Long, Long> versions = OriginVersion.byOrigin(pull.versions());
+        pullers.putLast(from, new Puller(versions.keySet(), context.nowNanos));
+        if (pullers.size() > context.limits.get(Limit.WAITING_PULLS)) pullers.pollFirstEntry();
+        if (pull.maxBytes() > 0)
+            add(from, pull.id(), Math.min(pull.maxBytes(), PullWindow.MAX_BYTES), versions, pull.held());
+    }
+
+    /**
+     * Returns whether few enough others pull an origin from this node to offer it to this peer too. If not, the peer gets it from one
+     * of them. On a slow link the writer is always ahead, so all members would otherwise end up pulling from it.
+     */
+    boolean hasRoomFor(Address peer, long origin) {
+        forgetSilentPullers();
+        int others = 0;
+        for (Map.Entry<Address, Puller> other : pullers.entrySet())
+            if (!other.getKey().equals(peer) && other.getValue().origins.contains(origin)) others++;
+        return others < WriteSpreader.FANOUT;
+    }
+
+    private void forgetSilentPullers() {
+        long sinceNanos = context.nowNanos - Followers.SILENT_INTERVALS * context.settings.intervalNanos();
+        while (!pullers.isEmpty() && pullers.firstEntry().getValue().heardNanos < sinceNanos) pullers.pollFirstEntry();
     }
 
     /** Queues a gossip request that has to wait for the bandwidth limit. */
@@ -65,8 +85,9 @@ final class PullResponder {
         waiting.put(from, new Waiting(pullId, maxBytes, versions, held, untilNanos));
     }
 
-    /** Frees the memory of the last reply. */
+    /** Frees the memory of the last pulls and replies. */
     void trim() {
+        forgetSilentPullers();
         buffer = Fields.growingWriter();
     }
 

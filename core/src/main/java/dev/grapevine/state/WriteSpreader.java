@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Anti-entropy attaches the members whose offers were lost.
  */
 final class WriteSpreader {
-    private static final int FANOUT = 4;
+    static final int FANOUT = 4;
     private static final int MIN_BATCH_BYTES = 1024; // a batch costs each member a packet, however small it is
     private static final int BROADCAST_HEADER_BYTES = 40;
 

@@ -100,6 +100,19 @@ class StateThroughputTest {
             assertThat(node.state().status().sentBytes()).isLessThan(7 * copyBytes);
     }
 
+    /** The first value needs three seconds to reach the four followers, in which most members gossip with the writer. */
+    @GrapevineTest(nodes = 20, seeds = 1)
+    @Tag("slow")
+    void aWriterOnASlowLinkServesOnlyItsFollowers(SimulatedCluster cluster) {
+        settle(cluster);
+        cluster.simulation().bandwidth(cluster.host(0), 1_250_000);
+        for (int i = 0; i < 3; i++) map(cluster.node(0)).put("k" + i, value(cluster, 900_000));
+        cluster.eventually("all have all", ofSeconds(60), () -> hasSize(cluster.nodes(), 3));
+        assertThat(cluster.node(0).state().status().sentBytes() / (3 * 900_000))
+                .as("copies")
+                .isLessThanOrEqualTo(4);
+    }
+
     @GrapevineTest(nodes = 2, seeds = 1)
     @Tag("slow")
     void aSlowLinkHoldsTheWriterBackUntilItsQueueIsFull(SimulatedCluster cluster) {
