@@ -3,6 +3,7 @@ package dev.grapevine.cli.output;
 import dev.grapevine.agent.Settings.LogFormat;
 import dev.grapevine.agent.Settings.LogLevel;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.logging.ConsoleHandler;
 import java.util.logging.Handler;
@@ -32,6 +33,17 @@ public final class Logging {
         // log.
         set("io.javalin", Level.WARNING);
         set("org.eclipse.jetty", Level.SEVERE);
+    }
+
+    /** Turns the log off until the result is run. That suits simulated nodes, whose errors are injected faults. */
+    public static synchronized Runnable silence() {
+        Map<Logger, Level> before = new HashMap<>();
+        for (String name : List.of("dev.grapevine", NODE)) {
+            Logger logger = Logger.getLogger(name);
+            before.put(logger, logger.getLevel());
+            logger.setLevel(Level.OFF);
+        }
+        return () -> before.forEach(Logger::setLevel);
     }
 
     /** Changes the log for an agent. */

@@ -1,6 +1,7 @@
 package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.output.InterruptHandler;
+import dev.grapevine.cli.output.Logging;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.cli.output.ReportingCommand;
@@ -11,8 +12,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,9 +36,6 @@ import picocli.CommandLine.Option;
         })
 public final class CheckCommand extends ReportingCommand {
     private static final int DEFAULT_SEEDS = 100;
-
-    /** Held here, since a logger that nobody refers to loses its level. */
-    private static final Logger NODES = Logger.getLogger("dev.grapevine");
 
     @Option(names = "--seed", paramLabel = "N", description = "The first seed (default: ${DEFAULT-VALUE}).")
     private long firstSeed = 1;
@@ -124,8 +120,7 @@ public final class CheckCommand extends ReportingCommand {
                         || !without.isEmpty();
         if (plan != null && shapesSearch)
             throw output.usageError("--replay takes no options of a search: edit the plan instead");
-        Level before = NODES.getLevel();
-        NODES.setLevel(Level.OFF); // the warnings of thousands of simulated nodes
+        Runnable restoreLog = Logging.silence();
         try (InterruptHandler interrupts = new InterruptHandler()) {
             checker.cancelWhen(interrupts.cancelled()::get);
             String replayed = plan;
@@ -138,7 +133,7 @@ public final class CheckCommand extends ReportingCommand {
             boolean passed = report.passed() && isFinished;
             return output.show(new Result(passed, isFinished, report), page, passed);
         } finally {
-            NODES.setLevel(before);
+            restoreLog.run();
         }
     }
 
