@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A group that is large enough for a tree and standbys. */
 class LargeGroupTest {
@@ -62,7 +61,7 @@ class LargeGroupTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "grapevine.nightly", matches = "true")
+    @Tag("nightly")
     void fourTimesTheMembersLessThanDoubleTheLoadOfTheBusiest() {
         assertThat(busiest(120)).isLessThan(2 * busiest(30));
     }

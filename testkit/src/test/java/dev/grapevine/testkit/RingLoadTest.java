@@ -9,7 +9,6 @@ import java.util.LongSummaryStatistics;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** What a ring costs on the network. The nightly profile uses the full sizes and prints the table in the docs. */
 class RingLoadTest {
@@ -69,7 +68,7 @@ class RingLoadTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = NIGHTLY, matches = "true")
+    @Tag("nightly")
     void printsTheCostByClusterSize() {
         int[][] rings = {{25, 0}, {3, 3}, {5, 5}, {15, 15}, {25, 25}, {25, 5}, {100, 5}, {100, 100}, {400, 5}};
         for (int[] ring : rings) {
