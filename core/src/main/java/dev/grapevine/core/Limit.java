@@ -175,7 +175,7 @@ public enum Limit {
     LOCKS_PER_MEMBER(32_768, 2, Effect.REJECTS),
     /** The reservations of locks and the records of jobs that a member may know when it reserves a lock. */
     RESERVATIONS(16_384, 2, Effect.REJECTS),
-    /** The requests for permits that a member has under way. Further ones are undecided. */
+    /** The requests for permits that a member has under way. It decides further ones by its share, or fails closed. */
     PENDING_CHARGES(65_536, 2, Effect.REJECTS),
     /** The requests for permits that wait at their owner for a barrier. Further ones are undecided. */
     DEFERRED_CHARGES(65_536, 2, Effect.REJECTS),

@@ -9,8 +9,8 @@ import java.util.List;
 
 /** Acks received batches: by amount while they flow, and otherwise after a delay that lets them share an ack. */
 record Acks(TopicContext context, FlowControl flow) {
-    // Acks are due at fractions of the sender's windows, so that it never waits for the timer.
-    private static final int BYTES_PER_ACK = PeerLink.WINDOW_BYTES / 4;
+    // Acks are due at fractions of the sender's largest windows, so that a fast flow never waits for the timer.
+    private static final int BYTES_PER_ACK = SendWindow.MAX_BYTES / 4;
 
     /** Notes a batch from a peer. Best-effort ones are acked only by amount, which is enough for backpressure. */
     void onReceived(PublisherLog log, Address from, Batch batch) {
@@ -19,14 +19,18 @@ record Acks(TopicContext context, FlowControl flow) {
         link.unackedBatches++;
         link.unackedBytes += batch.runs().presentBytes();
         if (link.unackedBatches >= context.maxUnreliable / 2 || link.unackedBytes >= BYTES_PER_ACK) flush(link);
-        else if (log.isReliable())
+        else if (log.isReliable() || mayFillWindow(link))
             context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackDelayNanos());
+    }
+
+    private static boolean mayFillWindow(PeerLink link) {
+        return link.unackedBytes >= SendWindow.MIN_BYTES / 2;
     }
 
     /** Sends the delayed acks. */
     void flush() {
         for (PeerLink link : context.peers.values())
-            if (link.acksDue.stream().anyMatch(PublisherLog::isReliable)) flush(link);
+            if (mayFillWindow(link) || link.acksDue.stream().anyMatch(PublisherLog::isReliable)) flush(link);
     }
 
     private void flush(PeerLink link) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Backfill(TopicContext context) {
     private static final int MAX_REQUESTS = 64; // at a time, per log
-    private static final int MAX_REQUESTED_BYTES = PeerLink.WINDOW_BYTES / 2;
+    private static final int MAX_REQUESTED_BYTES = SendWindow.MAX_BYTES / 2;
     private static final int RANDOM_SOURCES = 16;
     private static final int MAX_TIMEOUTS = 4; // per source, unless it is the publisher
 

@@ -115,7 +115,8 @@ final class BroadcastTree {
                 && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) return null;
         if (requested) CoverageProbe.BATCH_REPAIRED.hit();
         if (requested) gapRepair.onResponse(log, number, from);
-        if (requested && precedesStart(log, number, publishedNanos, publishedByNanos)) {
+        if (requested && publishedNanos <= log.sinceNanos
+                || precedesStart(log, payload, publishedNanos, publishedByNanos)) {
             // A member that asks for it learns this age, by which it tells a loss from a batch before its own time.
             log.onEvicted(publishedByNanos, 0);
             log.newestNanos = Math.max(log.newestNanos, publishedNanos);
@@ -165,16 +166,17 @@ final class BroadcastTree {
     }
 
     /** Returns whether a batch is older than those that this node should deliver. */
-    private boolean precedesStart(PublisherLog log, long number, long publishedNanos, long publishedByNanos) {
-        if (publishedNanos <= log.sinceNanos) return true;
+    private boolean precedesStart(
+            PublisherLog log, TopicMessage.Payload payload, long publishedNanos, long publishedByNanos) {
         if (publishedByNanos >= context.joinedNanos) return false;
-        if (!log.isReliable()) return true;
+        if (!log.isReliable()) return payload.requested();
         // If a newcomer began with one that is about to expire, the next could be gone before it arrives.
+        // That holds for a push too, since a parent that catches up forwards what it fetches.
         long windowNanos = log.publisher.windowNanos();
         long marginNanos = Math.min(windowNanos / 10, TopicProtocol.CUT_OFF_NANOS);
         return context.nowNanos - publishedNanos > windowNanos - marginNanos
                 && !log.gapFollowsMessage()
-                && log.retained.lowerKey(number) == null;
+                && log.retained.lowerKey(payload.batch().number()) == null;
     }
 
     /** Returns a peer's hop count as it counts for this node. */
@@ -237,7 +239,7 @@ final class BroadcastTree {
                 continue;
             }
             if (link.child) {
-                sender.push(log, number, peer);
+                sender.push(log, batch.data, peer);
             } else if (link.unannounced) { // immediately, because that neighbor may have no parent yet
                 link.unannounced = false;
                 announceNow(peer, log, number, batch);
@@ -279,8 +281,18 @@ final class BroadcastTree {
         context.send(peer, new TopicMessage.Prune(log.key));
     }
 
+    /**
+     * Handles a child that has chosen another parent. A publisher keeps its last child: that parent can only be part of a
+     * cycle, and without a link to wait for, the publisher would outrun all members.
+     */
+    void onPrune(PublisherLog log, Address child) {
+        boolean mayPrune = !log.local;
+        for (PublisherLog.Link link : log.links()) mayPrune |= link.child && !link.peer.equals(child);
+        if (mayPrune) makeLazy(log, child);
+    }
+
     /** Makes the link to that peer lazy. */
-    void makeLazy(PublisherLog log, Address peer) {
+    private void makeLazy(PublisherLog log, Address peer) {
         if (context.neighbors.contains(peer)) {
             log.link(peer).child = false;
             log.link(peer).interest = TopicFilter.ALL;

@@ -292,6 +292,12 @@ final class GapRepair {
     void onResponse(PublisherLog log, long number, Address from) {
         long publisher = log.key;
         CatchUpRequest catchUp = catchUps.get(publisher);
+        // A short gap between responses is a lost packet, whose batches may expire before a comparison finds them.
+        if (catchUp != null
+                && log.retained.lowerKey(number) instanceof Long before
+                && number - before <= batchesPerRequest)
+            for (long skipped = Math.max(before, log.contiguousUpTo()) + 1; skipped < number; skipped++)
+                addMissing(new BatchId(publisher, skipped), from, context.settings.graftTimeoutNanos());
         if (catchUp != null
                 && catchUp.watermark() > catchUp.last()
                 && number > catchUp.last() - Math.ceilDiv(batchesPerRequest, 4)
@@ -354,13 +360,18 @@ final class GapRepair {
         digest = Long.hashCode(hash);
     }
 
+    /** Returns the time after which batches may still be on their way. On congested links, that is seconds ago. */
+    private long settledNanos() {
+        return context.nowNanos - context.adaptiveTimeout(context.settings.settleNanos());
+    }
+
     private long watermark(PublisherLog log) {
-        return log.watermarkAt(context.nowNanos - context.settings.settleNanos());
+        return log.watermarkAt(settledNanos());
     }
 
     // A watermark stops at the first gap. If nobody can fill that, what follows it must be compared separately.
     private List<Available> beyondGap(PublisherLog log) {
-        return log.beyondGap(context.nowNanos - context.settings.settleNanos(), batchesPerRequest);
+        return log.beyondGap(settledNanos(), batchesPerRequest);
     }
 
     private long hash(PublisherLog log, long watermark) {
@@ -524,7 +535,12 @@ final class GapRepair {
             log.suspendedNanos = suspendedNanos;
         }
         if (log.local || gone.last().number() <= log.contiguousUpTo()) return;
-        catchUps.remove(key); // another peer may be asked at once
+        CatchUpRequest asked = catchUps.remove(key); // another peer may be asked at once
+        // Go on with what this peer still has. By the next comparison, more of it would have expired.
+        if (asked != null && asked.peer().equals(from)) {
+            long low = Math.max(asked.last(), gone.last().number());
+            if (low < asked.watermark()) catchUp(from, new Watermark(key, asked.watermark()), log, low);
+        }
         Position last = gone.last();
         // On a slow link, batches that their sender has evicted may still be on their way. Only a gap is lost for sure.
         if (last.number() > log.highest

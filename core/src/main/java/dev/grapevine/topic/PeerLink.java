@@ -18,16 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Send state for one peer, for all publishers: batches that wait, batches in flight, and acks that are due. */
 final class PeerLink {
-    /** Maximum unacked bytes, besides the last batch. The transport's backlog limit is twice as much. */
-    static final int WINDOW_BYTES = 2 << 20;
-
     /** What timeouts allow for a transfer. A choice: below 2 Mbit/s, a batch may be sent twice. */
     static final long NANOS_PER_BYTE = 4_000;
 
     // A flow has ended after this long without an ack: TCP's least retransmission timeout (RFC 6298).
     static final long FLOW_NANOS = 1_000_000_000L;
-
-    static final long NOT_QUEUED = Long.MIN_VALUE;
 
     /** A batch that was sent and has not been acked. */
     static final class InFlight {
@@ -35,12 +30,13 @@ final class PeerLink {
         final boolean isLarge; // above one datagram
         final long sentNanos;
         final boolean isRequested; // the peer retries, not this node
-        long queuedNanos = NOT_QUEUED; // when the transport took it for reliable delivery
         long dueNanos; // when to ask for its ack, or to forget it
         long resendNanos; // a request before this time has crossed it
         boolean isRetried; // if so, its ack is not used as an RTT sample (Karn's algorithm)
         boolean isFiltered; // if so, a request may be for what it omits
         int attempts;
+        long releasedBytes; // of the link, when it was sent
+        boolean isRateSample; // the ack of a trickle says nothing of the rate, and may be left for later
 
         InFlight(int bytes, boolean isLarge, long sentNanos, boolean isRequested) {
             this.bytes = bytes;
@@ -50,8 +46,12 @@ final class PeerLink {
         }
     }
 
-    /** A batch whose turn has come. */
-    record Next(BatchId id, boolean isRequested) {}
+    /**
+     * A batch whose turn has come.
+     *
+     * @param isCopy whether the peer seemed to have it when it asked, as it does for a {@link Backfill}
+     */
+    record Next(BatchId id, boolean isRequested, boolean isCopy) {}
 
     /** A pending announcement of one publisher's batches: {@code count} of {@code first..last}. */
     static final class LazyRange {
@@ -82,12 +82,15 @@ final class PeerLink {
     long unackedBytes;
 
     private final TopicContext context;
+    private final SendWindow window = new SendWindow();
     private final List<TopicMessage> outbox = new ArrayList<>();
-    private final LinkedHashSet<BatchId> requests = new LinkedHashSet<>();
-    private final LinkedHashSet<BatchId> pushes = new LinkedHashSet<>();
+    private final LinkedHashMap<BatchId, Next> requests = new LinkedHashMap<>();
+    private final LinkedHashMap<BatchId, Integer> pushes = new LinkedHashMap<>(); // with their bytes
     private final Map<BatchId, InFlight> inFlight = new LinkedHashMap<>();
+    private long pushBytes; // of the pushes that wait
+    private long sentBytes;
     private long bytesInFlight;
-    private long queuedNanos = NOT_QUEUED; // of the last batch that went reliably,
+    private long queuedNanos = Long.MIN_VALUE; // of the last batch that went reliably,
     private long queuedBytes; // and the backlog up to its end
     private long flowUntilNanos = Long.MIN_VALUE;
 
@@ -121,33 +124,51 @@ final class PeerLink {
     // ---- waiting batches
 
     /** Queues a push. If too many wait, the oldest is left to gap repair. */
-    void queuePush(BatchId id) {
-        if (!requests.contains(id)) pushes.add(id);
-        if (pushes.size() > context.maxAhead) pushes.removeFirst();
+    void queuePush(BatchId id, int bytes) {
+        if (!requests.containsKey(id) && pushes.putIfAbsent(id, bytes) == null) pushBytes += bytes;
+        if (pushes.size() > context.maxAhead) takePush();
+    }
+
+    private BatchId takePush() {
+        Map.Entry<BatchId, Integer> first = pushes.pollFirstEntry();
+        pushBytes -= first.getValue();
+        return first.getKey();
     }
 
     /** Queues a requested batch ahead of the pushes, which are of little use behind a gap. */
-    void queueRequest(BatchId id) {
+    void queueRequest(BatchId id, boolean isCopy) {
         // A response that is cut short here stalls the catch-up until the next comparison, so several must fit.
-        if (requests.size() < 4 * context.limits.get(Limit.BATCHES_SERVED) && !pushes.contains(id)) requests.add(id);
+        if (requests.size() < 4 * context.limits.get(Limit.BATCHES_SERVED) && !pushes.containsKey(id))
+            requests.put(id, new Next(id, true, isCopy));
     }
 
     /** Returns the next batch to send; null if none waits or the window is full. */
     @Nullable
     Next poll() {
         if (isWindowFull()) return null;
-        if (!requests.isEmpty()) return new Next(requests.removeFirst(), true);
-        return pushes.isEmpty() ? null : new Next(pushes.removeFirst(), false);
+        if (!requests.isEmpty()) return requests.pollFirstEntry().getValue();
+        return pushes.isEmpty() ? null : new Next(takePush(), false, false);
     }
 
     /**
      * Returns whether a new batch would have to wait. The transport's backlog counts too, because a peer that gets a batch from
      * elsewhere acks it while the copy is still queued. Without a batch in flight, no ack would end that wait.
      */
-    boolean isWindowFull() {
+    private boolean isWindowFull() {
         return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= context.windowBatches)
-                || bytesInFlight >= WINDOW_BYTES
-                || !inFlight.isEmpty() && backlogBytes() >= WINDOW_BYTES;
+                || bytesInFlight >= window.bytes()
+                || !inFlight.isEmpty() && backlogBytes() >= window.bytes();
+    }
+
+    /**
+     * Returns how much a publisher may add; zero or less if it should wait. Unless the link is congested, that is more than
+     * its window, so that neither a burst nor a peer's crash holds up a publisher that sends little.
+     */
+    long roomBytes() {
+        if (window.isCongested(context.nowNanos)) return isWindowFull() ? 0 : window.bytes();
+        boolean isFull = inFlight.size() + pushes.size() >= context.windowBatches
+                || bytesInFlight + pushBytes >= SendWindow.MAX_BYTES;
+        return isFull ? 0 : SendWindow.MAX_BYTES;
     }
 
     /** Returns the transport's backlog for this peer, with the batches that it will get at the end of this input. */
@@ -160,7 +181,6 @@ final class PeerLink {
     void onQueued(InFlight batch) {
         queuedBytes = backlogBytes() + batch.bytes;
         queuedNanos = context.nowNanos;
-        batch.queuedNanos = queuedNanos;
     }
 
     // ---- batches in flight
@@ -182,10 +202,20 @@ final class PeerLink {
         flowUntilNanos = nowNanos + FLOW_NANOS;
     }
 
+    /** Adapts the window to the ack of a batch, which has been released. */
+    void onAcked(@Nullable InFlight batch) {
+        if (batch == null || !batch.isRateSample) return;
+        long deliveredBytes = sentBytes - bytesInFlight - batch.releasedBytes;
+        window.onAck(deliveredBytes, batch.sentNanos, rttNanos == Long.MAX_VALUE ? 0 : rttNanos, context.nowNanos);
+    }
+
     void add(BatchId id, InFlight batch) {
         release(id);
         inFlight.put(id, batch);
+        sentBytes += batch.bytes;
         bytesInFlight += batch.bytes;
+        batch.releasedBytes = sentBytes - bytesInFlight;
+        batch.isRateSample = bytesInFlight >= SendWindow.MIN_BYTES / 2;
     }
 
     /** Returns for how long the peer has sent nothing while batches were in flight. */

@@ -182,11 +182,12 @@ final class PublishQueue {
     private long creditBytes(LocalLog local) {
         PublisherLog log = local.log;
         int children = 0;
-        int withRoom = 0;
+        long roomBytes = SendWindow.MAX_BYTES;
         for (PublisherLog.Link link : log.links()) {
             if (!link.child || log.isReliable() && sender.isSilent(link.peer)) continue;
-            children++;
-            if (sender.hasRoom(link.peer)) withRoom++;
+            long bytes = sender.roomBytes(link.peer);
+            // Reliable batches can wait for a slower child, within its limit. Best-effort ones would be evicted.
+            roomBytes = children++ > 0 && log.isReliable() ? Math.max(roomBytes, bytes) : Math.min(roomBytes, bytes);
         }
         // The first batch builds the tree. Without this wait, the next ones would be announced one by one.
         boolean awaitsTree = children == 0
@@ -194,9 +195,7 @@ final class PublishQueue {
                 && !context.neighbors.isEmpty()
                 && context.nowNanos - local.startNanos
                         < context.adaptiveTimeout(16 * context.settings.ackTimeoutNanos());
-        // Reliable batches can wait for a slower child, within its limit. Best-effort ones would be evicted.
-        boolean awaitsLinks = log.isReliable() ? withRoom == 0 && children > 0 : withRoom < children;
-        return awaitsTree || awaitsLinks ? 0 : flow.creditBytes(log);
+        return awaitsTree ? 0 : Math.min(roomBytes, flow.creditBytes(log));
     }
 
     /** Switches to a new generation, after this node's was superseded or used by another process. */

@@ -127,7 +127,7 @@ final class PublisherLog {
     final long sinceNanos; // older batches may have been delivered before this log was last evicted
     long newestNanos; // when the newest batch was published
     long suspendedNanos; // upper bound of host suspend time since then
-    long evictedNanos; // when the newest evicted batch was published, at the latest
+    long evictedNanos = Long.MIN_VALUE / 2; // when the newest evicted or skipped batch was published, at the latest
     long evictedSuspendedNanos; // upper bound of its holders' suspend time since then
 
     @Nullable
@@ -150,7 +150,6 @@ final class PublisherLog {
         local = context.isLocal(publisher);
         touchedNanos = context.nowNanos;
         newestNanos = publishedNanos;
-        evictedNanos = publishedNanos;
     }
 
     boolean isReliable() {

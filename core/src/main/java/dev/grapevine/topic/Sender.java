@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** Sends batches to peers by eager push, lazy announcement or on request, within each link's window, and retries. */
 record Sender(TopicContext context, GapRepair gapRepair) {
@@ -25,10 +24,10 @@ record Sender(TopicContext context, GapRepair gapRepair) {
 
     // ---- payloads
 
-    /** Returns whether a batch for this peer would be sent at once. */
-    boolean hasRoom(Address peer) {
+    /** Returns how much a publisher may add to the link to a child; zero or less if it should wait. */
+    long roomBytes(Address peer) {
         PeerLink link = context.peers.get(peer);
-        return link == null || !link.isWindowFull();
+        return link == null ? SendWindow.MAX_BYTES : link.roomBytes();
     }
 
     /** Returns whether a child has answered neither pushes nor probes for as long as a member may hold a publisher back. */
@@ -38,9 +37,9 @@ record Sender(TopicContext context, GapRepair gapRepair) {
     }
 
     /** Pushes a retained batch to a child, now or when its window has room. */
-    void push(PublisherLog log, long number, Address to) {
+    void push(PublisherLog log, Batch batch, Address to) {
         PeerLink link = context.peer(to);
-        link.queuePush(new BatchId(log.key, number));
+        link.queuePush(new BatchId(log.key, batch.number()), batch.runs().presentBytes());
         sendQueued(link);
     }
 
@@ -70,13 +69,17 @@ record Sender(TopicContext context, GapRepair gapRepair) {
             BatchId id = new BatchId(log.key, batch.data.number());
             PeerLink.InFlight pending = link.inFlight().get(id);
             if (pending == null || pending.isFiltered) {
-                link.queueRequest(id);
-            } else if (context.nowNanos >= pending.resendNanos && link.backlogBytes() < PeerLink.WINDOW_BYTES) {
+                link.queueRequest(id, isKnown(log, to, id.number()));
+            } else if (context.nowNanos >= pending.resendNanos && link.backlogBytes() < SendWindow.MAX_BYTES) {
                 pending.isRetried = true;
                 transmit(log, batch, batch.data.runs(), link, pending, true);
             }
         }
         sendQueued(link);
+    }
+
+    private static boolean isKnown(PublisherLog log, Address peer, long number) {
+        return log.firstUnknown(peer, number, number) > number;
     }
 
     private void sendQueued(PeerLink link) {
@@ -85,9 +88,8 @@ record Sender(TopicContext context, GapRepair gapRepair) {
             long number = next.id().number();
             PublisherLog.Retained batch = log == null ? null : log.retained.get(number);
             if (log == null || batch == null) continue; // evicted while it waited; the peer notices the gap
-            if (!next.isRequested()
-                    && (!log.pushesTo(link.address) || log.firstUnknown(link.address, number, number) > number))
-                continue;
+            if (!next.isRequested() && !log.pushesTo(link.address)) continue;
+            if (!next.isCopy() && isKnown(log, link.address, number)) continue; // it came from elsewhere meanwhile
             Runs runs = batch.data.runs();
             TopicFilter interest = next.isRequested() ? TopicFilter.ALL : log.link(link.address).interest;
             if (!interest.equals(TopicFilter.ALL)) runs = runs.filter(interest::contains);
@@ -123,7 +125,6 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         boolean isReliable = context.send(link.address, payload, link.isStreaming(log.key, context.nowNanos));
         long backlogBytes = link.backlogBytes();
         if (isReliable) link.onQueued(pending);
-        else pending.queuedNanos = PeerLink.NOT_QUEUED;
         long transitNanos =
                 (isRequested ? context.settings.requestTimeoutNanos() : context.settings.ackDelayNanos()) / 2;
         pending.resendNanos = context.nowNanos
@@ -153,7 +154,7 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         // The receiver of a large one waits as long, which lets a whole window pass at 500 kbit/s.
         return TopicProtocol.CUT_OFF_NANOS / 2
                 + (bytes > SLOW_BATCH_BYTES
-                        ? PeerLink.WINDOW_BYTES * 16_000L
+                        ? SendWindow.MAX_BYTES * 16_000L
                         : (backlogBytes + bytes) * PeerLink.NANOS_PER_BYTE);
     }
 
@@ -243,20 +244,9 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         if (newest != null && newest.isLarge) link.onLargeAcked(context.nowNanos);
         if (newest != null && !newest.isRetried && !newest.isRequested)
             context.addDelaySample(context.nowNanos - newest.sentNanos);
-        restartTimeoutsBehind(newest, link);
-        for (long number : acked.selective()) restartTimeoutsBehind(link.release(new BatchId(log.key, number)), link);
+        link.onAcked(newest);
+        for (long number : acked.selective()) link.onAcked(link.release(new BatchId(log.key, number)));
         onReleased(link);
-    }
-
-    /** The transport keeps the order, so a batch is not late while those before it arrive (RFC 6298, 5.3). */
-    private void restartTimeoutsBehind(PeerLink.@Nullable InFlight acked, PeerLink link) {
-        if (acked == null || acked.queuedNanos == PeerLink.NOT_QUEUED) return;
-        for (PeerLink.InFlight pending : link.inFlight().values()) {
-            if (pending.queuedNanos < acked.queuedNanos) continue;
-            pending.resendNanos =
-                    Math.max(pending.resendNanos, context.nowNanos + reliableAllowanceNanos(pending.bytes, 0));
-            pending.dueNanos = Math.max(pending.dueNanos, pending.resendNanos);
-        }
     }
 
     /** A child that acks a batch which this node lacks has already waited for the tree, so this node waits less. */
@@ -319,7 +309,6 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         for (PeerLink.InFlight pending : link.inFlight().values()) {
             pending.dueNanos = Math.min(pending.dueNanos, due);
             pending.resendNanos = context.nowNanos;
-            pending.queuedNanos = PeerLink.NOT_QUEUED;
         }
         if (due < link.retryNanos) retryAt(link, due);
     }

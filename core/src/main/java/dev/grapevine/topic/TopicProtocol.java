@@ -351,7 +351,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             }
             case TopicMessage.Prune(long publisher) -> {
                 PublisherLog log = context.logs.get(publisher);
-                if (log != null) tree.makeLazy(log, from);
+                if (log != null) tree.onPrune(log, from);
             }
             case TopicMessage.Ack(List<Acked> acked) -> {
                 for (Acked entry : acked) onAck(from, entry);

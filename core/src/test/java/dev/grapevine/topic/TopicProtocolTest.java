@@ -500,7 +500,7 @@ class TopicProtocolTest {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 1; i <= 32; i++) effects.addAll(receive(B, payload(i, 0), 0));
         assertThat(effects).contains(send(B, ack(KEY, 32, INITIAL_LIMIT)));
-        Batch large = Batches.after(Batches.end(32), Messages.of(new byte[PeerLink.WINDOW_BYTES / 4]));
+        Batch large = Batches.after(Batches.end(32), Messages.of(new byte[SendWindow.MAX_BYTES / 4]));
         assertThat(receive(B, new Payload(KEY, null, 0, 0, false, large), 0))
                 .contains(new Effect.Send<>(B, ack(KEY, 33, INITIAL_LIMIT), true));
     }
@@ -614,19 +614,80 @@ class TopicProtocolTest {
             receive(B, new Payload(KEY, REMOTE, 0, 0, false, batch), 0);
             end = batch.end();
         }
-        backlogBytes = PeerLink.WINDOW_BYTES - 120_000;
-        assertThat(payloads(receive(C, new Want(KEY, 1, 9, true), 0))).isEqualTo(3);
-        for (int i = 1; i <= 3; i++) receive(C, ack(KEY, 9), i); // it gets the other six, and acks them
+        backlogBytes = SendWindow.MAX_BYTES - 120_000;
+        assertThat(payloads(receive(C, new Want(KEY, 1, 9, true), 0))).isEqualTo(1);
+        assertThat(payloads(receive(C, ack(KEY, 9), 1)))
+                .as("the other eight have come from elsewhere")
+                .isZero();
         Batch last = Batches.after(end, Messages.of(new byte[50_000]));
         assertThat(payloads(receive(B, new Payload(KEY, REMOTE, 0, 0, false, last), 2 * MS)))
                 .isEqualTo(1);
 
         Want again = new Want(KEY, 10, 10, false);
         assertThat(payloads(receive(C, again, 8_000 * MS))).isZero();
-        backlogBytes = PeerLink.WINDOW_BYTES;
+        backlogBytes = SendWindow.MAX_BYTES;
         assertThat(payloads(receive(C, again, 20_000 * MS))).isZero();
         backlogBytes = 0;
         assertThat(payloads(receive(C, again, 20_001 * MS))).isEqualTo(1);
+    }
+
+    /** With the age of the batch that it got first, the next newcomer would report a loss. */
+    @Test
+    void aNewcomerTellsTheTrueAgeOfWhatItHasSkipped() {
+        receive(B, payload(500, 0), 0);
+        receive(B, requested(REMOTE, 7, 0, 58_000), 0);
+
+        assertThat(receive(C, new Want(KEY, 1, 7, false), 0))
+                .contains(send(C, Batches.gone(REMOTE, Batches.end(7), 58_000, 0)));
+    }
+
+    @Test
+    void aNewcomerSkipsABatchThatIsAboutToExpireAlsoIfItIsPushed() {
+        receive(B, payload(500, 0), 0);
+        assertThat(sequences(receive(B, new Payload(KEY, REMOTE, 0, 58_000, false, Batches.single(7, BYTES)), 0)))
+                .isEmpty();
+    }
+
+    @Test
+    void aCatchUpContinuesAtOnceBehindWhatHasExpired() {
+        receive(B, payload(900, 0), 0);
+        assertThat(receive(C, new Watermarks(List.of(new Watermark(KEY, 890))), 1_000 * MS))
+                .contains(send(C, new Want(KEY, 1, 64, false)));
+
+        assertThat(receive(C, Batches.gone(REMOTE, Batches.end(300), 60_000, 0), 1_001 * MS))
+                .contains(send(C, new Want(KEY, 301, 364, false)));
+    }
+
+    @Test
+    void aLostResponseOfACatchUpIsRequestedAgainWithoutAComparison() {
+        receive(C, new Watermarks(List.of(new Watermark(KEY, 3))), 0);
+        receive(C, requested(REMOTE, 1, 0, 1_000), 0);
+        receive(C, requested(REMOTE, 3, 0, 1_000), 0);
+
+        assertThat(sends(tick(400 * MS), Want.class, C)).isTrue();
+    }
+
+    @Test
+    void aPublisherKeepsItsLastChild() {
+        publish(Guarantee.RELIABLE, BYTES, 0);
+        for (Address peer : List.of(B, C)) receive(peer, new Want(LOCAL.key(), 1, 1, true), 0);
+        for (Address peer : List.of(B, C)) receive(peer, new Prune(LOCAL.key()), 0);
+
+        List<Effect<TopicMessage>> effects = publish(Guarantee.RELIABLE, BYTES, MS);
+
+        assertThat(sends(effects, Payload.class, B)).isFalse();
+        assertThat(sends(effects, Payload.class, C)).isTrue();
+    }
+
+    @Test
+    void antiEntropyOffersABatchLaterWhileRoundTripsAreLong() {
+        for (int i = 0; i < 2; i++) handle(new Input.RttMeasured<>(member(B, Status.ALIVE), 500 * MS), 0);
+        receive(B, payload(1, 0), 0);
+        TopicMessage compare = new TopicMessage.Compare(Integer.MAX_VALUE, List.of(0));
+        Effect<TopicMessage> offer = send(C, new Watermarks(List.of(new Watermark(KEY, 1))));
+
+        assertThat(receive(C, compare, 3_000 * MS)).doesNotContain(offer);
+        assertThat(receive(C, compare, (800 + 5 * 500) * MS)).contains(offer);
     }
 
     /** Otherwise its parent would take it for dead, and have all members fetch the batch over the same slow uplink. */

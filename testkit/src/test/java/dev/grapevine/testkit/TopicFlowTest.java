@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Batching and backpressure: publishers go as fast as all can follow, and wait for at most the cut-off time. */
@@ -320,7 +321,7 @@ class TopicFlowTest {
     }
 
     /**
-     * At 10 Mbit/s the publisher's six links need 10 s for their windows. So batches wait for longer than their timeout, and
+     * At 10 Mbit/s the publisher's six links need 10 s for its first burst. So batches wait for longer than their timeout, and
      * anti-entropy finds every member behind the publisher.
      */
     @GrapevineTest(nodes = 14, seeds = 1)
@@ -357,6 +358,61 @@ class TopicFlowTest {
                     .join();
         awaitAll(cluster, subscribers, 300, Duration.ofMinutes(1));
         assertThat(sum(cluster, "topic_payloads_out")).as("two copies at most").isLessThan(2 * 5 * 300);
+    }
+
+    /** A link holds half a second of batches, and one more batch, which takes a fifth of a second at a fifth of the uplink. */
+    @ParameterizedTest
+    @EnumSource(names = {"BEST_EFFORT", "RELIABLE"})
+    @Tag("slow")
+    void aFloodDelaysAnRpcByAboutASecond(Guarantee guarantee) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(6, 1)) {
+            subscribeAtTenMegabits(cluster);
+            TopicOptions options = TopicOptions.DEFAULT.withGuarantee(guarantee);
+            for (Grapevine node : cluster.nodes())
+                node.topic("flood", Codec.BYTES, options).onMessage(message -> {});
+            cluster.node(1).rpc().method("m", Codec.BYTES, Codec.STRING).onRequest(request -> request.respond(""));
+            Duration start = cluster.now();
+            new Publisher(cluster, cluster.node(0).topic("flood", Codec.BYTES, options), 200, 50_000);
+
+            while (cluster.now().minus(start).toSeconds() < 20)
+                cluster.node(0)
+                        .rpc()
+                        .method("m", Codec.BYTES, Codec.STRING)
+                        .request("node-1", new byte[4 * KIB], Duration.ofSeconds(1))
+                        .join();
+
+            assertThat(sum(cluster, "topic_messages_delivered"))
+                    .as("the uplink carries 25 a second")
+                    .isGreaterThan(20 * 25 * 9 / 10);
+        }
+    }
+
+    /** The relays that two trees share cannot keep up, so their children fetch from others. */
+    @GrapevineTest(nodes = 20, seeds = 1)
+    @Tag("slow")
+    void threeFloodsOnSlowLinksLoseNothing(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribeAtTenMegabits(cluster);
+        for (int i = 0; i < 3; i++) new Publisher(cluster, i, 400, 50_000);
+        // A publisher needs 96 s to send its messages six times.
+        awaitAll(cluster, subscribers, 1_200, Duration.ofSeconds(2 * 96));
+    }
+
+    /** The windows of its links have never had a reason to grow. */
+    @ParameterizedTest
+    @EnumSource(names = {"BEST_EFFORT", "RELIABLE"})
+    void aSilentCrashDoesNotHoldUpAPublisherThatSendsLittle(Guarantee guarantee) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
+            subscribe(cluster, 512 << 20);
+            TopicOptions options = TopicOptions.DEFAULT.withGuarantee(guarantee);
+            cluster.node(1).topic("little", Codec.BYTES, options).onMessage(message -> {});
+            Topic<byte[]> topic = cluster.node(0).topic("little", Codec.BYTES, options);
+            for (int i = 0; i < 80; i++) {
+                if (i == 20) cluster.powerOff(1);
+                CompletableFuture<?> published = topic.publish(new byte[20 * KIB]);
+                cluster.runFor(Duration.ofMillis(100));
+                assertThat(published).isCompleted();
+            }
+        }
     }
 
     private static List<Subscriber> subscribeAtTenMegabits(SimulatedCluster cluster) {

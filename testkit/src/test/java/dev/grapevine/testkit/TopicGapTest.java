@@ -51,7 +51,7 @@ class TopicGapTest {
             List<Long> arrived = new ArrayList<>(List.of(1L));
             List<Long> stuck = new ArrayList<>();
             for (char message : (pattern.substring(1) + ".".repeat(more)).toCharArray()) {
-                int size = message == 'x' ? 20_000 : 1; // too large for UDP
+                int size = message == 'x' ? 2_000 : 1; // too large for UDP, but all fit the send window
                 (message == 'x' ? stuck : arrived)
                         .add(topic.publish(new byte[size]).join().sequence());
                 cluster.runFor(Duration.ofNanos(100_000)); // so that each is a batch of its own
