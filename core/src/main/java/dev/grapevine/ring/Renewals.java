@@ -113,8 +113,7 @@ final class Renewals {
         for (int index = 0; index < configuration.voters().size(); index++)
             if (isNew || !hasAnswered(index))
                 context.send(configuration.voters().get(index).name(), renew);
-        if (!reachesQuorum || isNew && configuration.voterIndex(process) >= 0)
-            contactOutsider(renew, reachesQuorum, members, context);
+        if (!reachesQuorum || isNew && configuration.voterIndex(process) >= 0) contactNonVoter(renew, members, context);
     }
 
     private boolean mayBatch(Report report, long nowNanos) {
@@ -144,14 +143,16 @@ final class Renewals {
                                 configuration.voters().size()));
     }
 
-    /** Compares epochs with a random member, which may know a newer configuration that has none of these voters. */
-    private void contactOutsider(Renew renew, boolean reachesQuorum, RingMembers members, RingContext context) {
+    /**
+     * Compares epochs with a random member, which may know a newer configuration that has none of these voters. That holds for one
+     * with an entry too, which no longer calls them once they are replaced.
+     */
+    private void contactNonVoter(Renew renew, RingMembers members, RingContext context) {
         Live member = members.randomPeer(context);
-        if (member == null) return;
-        boolean isKnown = reachesQuorum
-                ? configuration.indexOf(member.name()) >= 0
-                : configuration.voters().stream().anyMatch(other -> other.name().equals(member.name()));
-        if (!isKnown) context.send(member.member().address(), renew);
+        if (member != null
+                && configuration.voters().stream()
+                        .noneMatch(voter -> voter.name().equals(member.name())))
+            context.send(member.member().address(), renew);
     }
 
     long nextDeadlineNanos() {

@@ -34,6 +34,33 @@ class ArbiterRingTest extends RingWithArbiter {
         assertThat(tokensOf(survivor)).containsAllEntriesOf(before);
     }
 
+    /**
+     * The first node hears nothing, makes itself the only voter, says so, and pauses. The second replaces it, but that news is lost.
+     * Each then renews only with itself, and the second could take the other's keys only after the grace period.
+     */
+    @Test
+    void aSoleVoterLearnsThatAMemberHasReplacedIt() {
+        start(2, 1);
+        run(10);
+        int first = leader;
+        int second = 1 - first;
+        Fault deaf = cluster.oneWay(second, first);
+        beforeChange = index -> {
+            if (index == second) cluster.runFor(Duration.ofMillis(500)); // so that the first wins
+        };
+        afterWrite = index -> {
+            if (index == first) cluster.after(Duration.ofMillis(10), () -> cluster.pause(first));
+        };
+        cluster.eventually("it is replaced", Duration.ofSeconds(10), () -> leader == second);
+        afterWrite = index -> {};
+        cluster.runFor(Duration.ofMillis(100));
+        deaf.heal();
+        cluster.resume(first);
+
+        run(15);
+        assertOwnedWithin(0);
+    }
+
     /** It takes half a minute to declare three nodes failed when none answers. */
     @Test
     void aSurvivorThatHasGivenUpItsKeysForFlappingTakesAllWhenTheOthersAreEvicted() {
