@@ -88,6 +88,7 @@ final class JobWorkload implements Workload {
                 if (seconds > 0.5) instance.sleep(seconds);
                 outcome = Outcome.DONE;
             } catch (IllegalStateException e) {
+                claims.sample(instance); // in a quiet time, the next sample may be seconds away
                 if (run.isCancelled() && instance.random().nextBoolean()) hangOn(instance);
                 if (!run.isCancelled() || instance.random().nextInt(4) == 0)
                     throw e; // most tasks just return when they are cancelled

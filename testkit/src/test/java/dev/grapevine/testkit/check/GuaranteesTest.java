@@ -165,6 +165,16 @@ class GuaranteesTest {
         assertThat(report.excuses()).containsKey("second-cold-start");
     }
 
+    /** A run that ignores its interrupt is cancelled three minutes after the last fault, when samples are seconds apart. */
+    @Test
+    @Tag("nightly")
+    void aCancellationIsRecordedWhenItHappens() {
+        new Checker()
+                .replay("seed=4934142 members=2 jobs arbiter reordering settle(0,0,0) crash-on-event(2.634,10.196,2)"
+                        + " pause(0.001,5.595,3) hanging-code(10.709,0.068,4) hanging-code(3.351,1,5)")
+                .assertPassed();
+    }
+
     /** Nine members may have two requests under way each. While the owner is paused, each passes one of a limit of three. */
     @Test
     @Tag("nightly")
