@@ -127,10 +127,15 @@ final class Checkpointer {
         return hasTooManyDeletes() || isIntervalOver(nowMillis);
     }
 
-    /** An idle cluster writes them too, since they show when it was running. One that may be a mere newcomer does not. */
+    /**
+     * An idle cluster writes them too, since they show when it was running. A node that may only be on its way to the others does not,
+     * until it founds a cluster. Without them, that would pass for new however old it is.
+     */
     private boolean isIntervalOver(long nowMillis) {
-        if (context.isJoining
-                || checkpoints.horizon().cluster() == 0 && context.node().isAwaitingSeeds()) return false;
+        boolean isOnItsWay = checkpoints.horizon().cluster() == 0
+                ? context.isJoining || context.node().isAwaitingSeeds()
+                : context.isJoining && guard.resumedMillis() != 0;
+        if (isOnItsWay) return false;
         Checkpoint last = checkpoints.passed().get(newest);
         Horizon horizon = checkpoints.horizon();
         long lastMillis = last != null ? last.wallMillis() : Math.max(horizon.wallMillis(), horizon.foundedMillis());

@@ -552,6 +552,25 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
+    void aNodeThatCouldNotJoinForTooLongDoesNotUndoAForgottenDelete() {
+        start(ofMinutes(1));
+        stop(0);
+        Fault firewall = cluster.partition(0);
+        cluster.start(0);
+        cluster.await(map(0).put("mallory", "older"));
+        cluster.runFor(ofSeconds(1));
+        cluster.await(map(2).remove("mallory"));
+        cluster.runFor(ofMinutes(5));
+
+        firewall.heal();
+        cluster.runFor(ofMinutes(2));
+
+        for (int node = 0; node < 6; node++) assertThat(map(node).asMap()).containsOnlyKeys("kept");
+        assertThat(nodesThatSetAside()).containsExactly(0);
+    }
+
+    @Test
+    @Tag("slow")
     void newcomersWhoseClocksAreBehindDoNotOutvoteTheOnlyHolder() {
         start(ofMinutes(1));
         stop(3, 4, 5);
