@@ -24,7 +24,7 @@ record Acks(TopicContext context, FlowControl flow) {
     }
 
     private static boolean mayFillWindow(PeerLink link) {
-        return link.unackedBytes >= SendWindow.MIN_BYTES / 2;
+        return link.unackedBytes >= SendWindow.FLOW_BYTES;
     }
 
     /** Sends the delayed acks. */

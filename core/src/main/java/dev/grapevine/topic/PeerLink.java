@@ -152,12 +152,12 @@ final class PeerLink {
 
     /**
      * Returns whether a new batch would have to wait. The transport's backlog counts too, because a peer that gets a batch from
-     * elsewhere acks it while the copy is still queued. Without a batch in flight, no ack would end that wait.
+     * elsewhere acks it while the copy is still queued. A trickle does not wait for it, since no ack might end that wait.
      */
     private boolean isWindowFull() {
         return Limit.BATCHES_IN_FLIGHT.crossedIf(inFlight.size() >= context.windowBatches)
                 || bytesInFlight >= window.bytes()
-                || !inFlight.isEmpty() && backlogBytes() >= window.bytes();
+                || bytesInFlight >= SendWindow.FLOW_BYTES && backlogBytes() >= window.bytes();
     }
 
     /**
@@ -215,7 +215,7 @@ final class PeerLink {
         sentBytes += batch.bytes;
         bytesInFlight += batch.bytes;
         batch.releasedBytes = sentBytes - bytesInFlight;
-        batch.isRateSample = bytesInFlight >= SendWindow.MIN_BYTES / 2;
+        batch.isRateSample = bytesInFlight >= SendWindow.FLOW_BYTES;
     }
 
     /** Returns for how long the peer has sent nothing while batches were in flight. */

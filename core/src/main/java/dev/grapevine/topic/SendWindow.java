@@ -9,6 +9,9 @@ package dev.grapevine.topic;
 final class SendWindow {
     static final int MIN_BYTES = Messages.MAX_BATCH_BYTES;
 
+    /** So many unacked bytes are a flow and no trickle: the peer acks them soon, whatever their guarantee. */
+    static final int FLOW_BYTES = MIN_BYTES / 2;
+
     /** The transport's backlog limit is twice as much. */
     static final int MAX_BYTES = 2 << 20;
 

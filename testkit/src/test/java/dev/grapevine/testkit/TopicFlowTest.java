@@ -387,6 +387,24 @@ class TopicFlowTest {
         }
     }
 
+    /** The value fills the connection for 0.7 s. Datagrams wait only for the uplink's queue, which holds at most 0.2 s. */
+    @ParameterizedTest
+    @EnumSource(names = {"BEST_EFFORT", "RELIABLE"})
+    void smallMessagesDoNotWaitForALargeValue(Guarantee guarantee) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
+            subscribeAtTenMegabits(cluster);
+            TopicOptions options = TopicOptions.DEFAULT.withGuarantee(guarantee);
+            cluster.node(1).topic("small", Codec.BYTES, options).onMessage(message -> {});
+            cluster.node(0).state().lwwMap("m", Codec.BYTES).put("k", new byte[900_000]);
+            for (int i = 0; i < 40; i++) {
+                cluster.runFor(Duration.ofMillis(5));
+                cluster.node(0).topic("small", Codec.BYTES, options).publish(new byte[8]);
+            }
+            cluster.runFor(Duration.ofMillis(200));
+            assertThat(sum(cluster, "topic_messages_delivered")).isEqualTo(40);
+        }
+    }
+
     /** The relays that two trees share cannot keep up, so their children fetch from others. */
     @GrapevineTest(nodes = 20, seeds = 1)
     @Tag("slow")
