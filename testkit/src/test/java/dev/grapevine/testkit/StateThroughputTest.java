@@ -106,6 +106,9 @@ class StateThroughputTest {
     void aWriterOnASlowLinkServesOnlyItsFollowers(SimulatedCluster cluster) {
         settle(cluster);
         cluster.simulation().bandwidth(cluster.host(0), 1_250_000);
+        // A member that gossips with the writer before the followers' pulls have arrived becomes one more.
+        cluster.after(ofMillis(15), cluster.dropUdp(0)::heal);
+        cluster.runFor(ofMillis(5));
         for (int i = 0; i < 3; i++) map(cluster.node(0)).put("k" + i, value(cluster, 900_000));
         cluster.eventually("all have all", ofSeconds(60), () -> hasSize(cluster.nodes(), 3));
         assertThat(cluster.node(0).state().status().sentBytes() / (3 * 900_000))
