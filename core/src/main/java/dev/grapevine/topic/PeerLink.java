@@ -8,12 +8,14 @@ import dev.grapevine.topic.TopicContext.BatchId;
 import dev.grapevine.topic.TopicMessage.Want;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Send state for one peer, for all publishers: batches that wait, batches in flight, and acks that are due. */
@@ -23,6 +25,9 @@ final class PeerLink {
 
     // A flow has ended after this long without an ack: TCP's least retransmission timeout (RFC 6298).
     static final long FLOW_NANOS = 1_000_000_000L;
+
+    private static final Comparator<BatchId> BY_PUBLISHER =
+            Comparator.comparingLong(BatchId::publisher).thenComparingLong(BatchId::number);
 
     /** A batch that was sent and has not been acked. */
     static final class InFlight {
@@ -84,9 +89,10 @@ final class PeerLink {
     private final TopicContext context;
     private final SendWindow window = new SendWindow();
     private final List<TopicMessage> outbox = new ArrayList<>();
-    private final LinkedHashMap<BatchId, Next> requests = new LinkedHashMap<>();
+    private final TreeMap<BatchId, Boolean> requests = new TreeMap<>(BY_PUBLISHER); // with whether each is a copy
     private final LinkedHashMap<BatchId, Integer> pushes = new LinkedHashMap<>(); // with their bytes
     private final Map<BatchId, InFlight> inFlight = new LinkedHashMap<>();
+    private long servedPublisher; // of the last request
     private long pushBytes; // of the pushes that wait
     private long sentBytes;
     private long bytesInFlight;
@@ -139,14 +145,23 @@ final class PeerLink {
     void queueRequest(BatchId id, boolean isCopy) {
         // A response that is cut short here stalls the catch-up until the next comparison, so several must fit.
         if (requests.size() < 4 * context.limits.get(Limit.BATCHES_SERVED) && !pushes.containsKey(id))
-            requests.put(id, new Next(id, true, isCopy));
+            requests.put(id, isCopy);
+    }
+
+    /** Publishers take turns. The lowest number goes first, since the peer's window stays closed until its first gap is filled. */
+    private Next takeRequest() {
+        Map.Entry<BatchId, Boolean> next = requests.higherEntry(new BatchId(servedPublisher, Long.MAX_VALUE));
+        if (next == null) next = requests.firstEntry();
+        requests.remove(next.getKey());
+        servedPublisher = next.getKey().publisher();
+        return new Next(next.getKey(), true, next.getValue());
     }
 
     /** Returns the next batch to send; null if none waits or the window is full. */
     @Nullable
     Next poll() {
         if (isWindowFull()) return null;
-        if (!requests.isEmpty()) return requests.pollFirstEntry().getValue();
+        if (!requests.isEmpty()) return takeRequest();
         return pushes.isEmpty() ? null : new Next(takePush(), false, false);
     }
 

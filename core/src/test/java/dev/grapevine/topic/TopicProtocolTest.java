@@ -667,6 +667,22 @@ class TopicProtocolTest {
         assertThat(sends(tick(400 * MS), Want.class, C)).isTrue();
     }
 
+    /** Each batch fills the link's window. */
+    @Test
+    void theRequestForTheFirstGapIsServedFirst() {
+        Position end = Batches.end(0);
+        for (int i = 0; i < 4; i++) {
+            Batch batch = Batches.after(end, Messages.of(new byte[SendWindow.MIN_BYTES]));
+            receive(B, new Payload(KEY, REMOTE, 0, 0, false, batch), 0);
+            end = batch.end();
+        }
+        for (long number : new long[] {1, 3, 4, 2}) receive(C, new Want(KEY, number, number, false), 0);
+
+        receive(C, ack(KEY, 1), 1_000 * MS);
+
+        assertThat(node.context.peers.get(C).inFlight()).containsOnlyKeys(new TopicContext.BatchId(KEY, 2));
+    }
+
     @Test
     void aPublisherKeepsItsLastChild() {
         publish(Guarantee.RELIABLE, BYTES, 0);

@@ -473,20 +473,16 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 10_000, CUT_OFF.multipliedBy(2));
     }
 
-    @GrapevineTest(nodes = 4, seeds = 2)
+    @GrapevineTest(nodes = 3, seeds = 2)
     @Tag("slow")
     void aMemberThatStaysSlowIsCutOffAndLearnsWhatItLost(SimulatedCluster cluster) {
         List<Subscriber> subscribers = new ArrayList<>(subscribe(cluster, 1 << 30));
-        Link far = Link.LAN.latency(new Latency.Uniform(200_000_000, 201_000_000));
-        for (int i = 0; i < 3; i++)
-            cluster.simulation()
-                    .network()
-                    .link(cluster.host(i), cluster.host(3), far)
-                    .link(cluster.host(3), cluster.host(i), far);
+        Link far = Link.LAN.latency(new Latency.Uniform(400_000_000, 401_000_000));
+        for (int i = 0; i < 2; i++) cluster.simulation().network().link(cluster.host(i), cluster.host(2), far);
         Subscriber slow = subscribers.removeLast();
         Publisher publisher = new Publisher(cluster, 0, 1_500, 64 * KIB);
-        // It keeps up with the small initial window, but needs 13 s for a whole one.
-        cluster.eventually("a whole window is published", CUT_OFF, () -> publisher.accepted > 200);
+        // It keeps up with the small initial window, but needs 13 s for a whole one, even over both links.
+        cluster.eventually("a whole window is published", CUT_OFF.multipliedBy(2), () -> publisher.accepted > 200);
 
         cluster.runFor(CUT_OFF.minusSeconds(1));
         assertThat(slow.lost).isZero();
