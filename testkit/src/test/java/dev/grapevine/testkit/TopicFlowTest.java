@@ -481,10 +481,17 @@ class TopicFlowTest {
         for (int i = 0; i < 2; i++) cluster.simulation().network().link(cluster.host(i), cluster.host(2), far);
         Subscriber slow = subscribers.removeLast();
         Publisher publisher = new Publisher(cluster, 0, 1_500, 64 * KIB);
-        // It keeps up with the small initial window, but needs 13 s for a whole one, even over both links.
-        cluster.eventually("a whole window is published", CUT_OFF.multipliedBy(2), () -> publisher.accepted > 200);
+        // A window has 256 of these messages, for which it needs 13 s even over both links.
+        List<Duration> acceptedAt = new ArrayList<>();
+        while (publisher.accepted < slow.received + 256 * 3 / 2) {
+            assertThat(cluster.now()).as("it is cut off").isLessThan(Duration.ofMinutes(1));
+            cluster.runFor(Duration.ofMillis(10));
+            while (acceptedAt.size() < publisher.accepted) acceptedAt.add(cluster.now());
+        }
 
-        cluster.runFor(CUT_OFF.minusSeconds(1));
+        assertThat(cluster.now().minus(acceptedAt.get((int) slow.received)))
+                .as("the age of the first message that it lacks")
+                .isBetween(CUT_OFF.minusSeconds(1), CUT_OFF.plusSeconds(2));
         assertThat(slow.lost).isZero();
         awaitAll(cluster, subscribers, 1_500, Duration.ofSeconds(3));
         cluster.eventually("all is accounted for", Duration.ofMinutes(2), () -> slow.received + slow.lost == 1_500);
