@@ -165,8 +165,9 @@ class CounterAndSetLifeTest {
     void changesThatARestartedMinorityHasFoldedStayDeleted(SimulatedCluster cluster, @TempDir Path disks) {
         cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(disks.resolve("node-" + i)));
         cluster.awaitJoined();
-        set(cluster.node(0)).add("the first write gives the installation its id");
+        set(cluster.node(1)).add("the first node draws the installation's id once it hears from a peer");
         cluster.runFor(ofSeconds(2));
+        set(cluster.node(0)).add("all learn the id").join().replicatedToAll().join();
         Fault first = cluster.partition(0);
         counter(cluster.node(0)).add(1000).join(); // the oldest run, which the majority does not see
         cluster.runFor(ofSeconds(1));
