@@ -445,22 +445,27 @@ final class Prober {
         if (type != ProbeType.INDIRECT) antiEntropy.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
     }
 
-    private static @Nullable ProbeType ackType(Probe probe, ReturnAddress from) {
+    private @Nullable ProbeType ackType(Probe probe, ReturnAddress from) {
         if (from.isStream()) return probe.tcpStarted ? ProbeType.TCP : null;
         if (from.address().equals(probe.target.address())) return from.isTcp() ? ProbeType.TCP : ProbeType.UDP;
         if (probe.relays.containsKey(from.address())) return ProbeType.INDIRECT;
-        if (isSameHost(from.address(), probe.target.address())) return from.isTcp() ? ProbeType.TCP : ProbeType.UDP;
+        if (isSameHost(probe.target.address(), from.address())) return from.isTcp() ? ProbeType.TCP : ProbeType.UDP;
         return probe.relays.containsKey(relayAt(probe, from.address())) ? ProbeType.INDIRECT : null;
     }
 
-    // A NAT may send a reply from another port than the one that was addressed. The sequence number identifies the
-    // probe.
-    private static boolean isSameHost(Address one, Address other) {
-        return one.withPort(other.port()).equals(other);
+    /**
+     * A NAT may send a reply from another port than the one that was addressed, and a dual-stack member from its other address. The
+     * sequence number identifies the probe.
+     */
+    private boolean isSameHost(Address addressed, Address source) {
+        Member member = context.table.addresses.memberAt(addressed);
+        for (Address address : member == null ? List.of(addressed) : member.addresses())
+            if (address.withPort(source.port()).equals(source)) return true;
+        return false;
     }
 
     /** Returns the address of the relay that a reply is from; {@code source} itself if it is from none. */
-    private static Address relayAt(Probe probe, Address source) {
+    private Address relayAt(Probe probe, Address source) {
         if (probe.relays.containsKey(source)) return source;
         for (Address relay : probe.relays.keySet()) if (isSameHost(relay, source)) return relay;
         return source;
@@ -539,6 +544,8 @@ final class Prober {
         }
         probe(state, Purpose.CONFIRM, acked -> {
             if (!acked) context.send(from, context.suspicionOf(state.member));
+            // Only a refutation ends the suspicion, and its reporter may have no path on which to ask for one.
+            else if (state.member.incarnation() == request.incarnation()) context.send(state.member.address(), request);
         });
     }
 }

@@ -241,6 +241,15 @@ class MembershipTest {
                 .isEmpty();
     }
 
+    /** The reporter may reach the suspect only by indirect probes, which do not carry the suspicion. */
+    @Test
+    void aSuspectThatAnswersAConfirmerIsAskedToRefute() {
+        addMembers(1, 2);
+        Message request = new Message.ConfirmRequest("n1", 1000, 0);
+        int sequence = sequence(findPing(receive(2, request), 1));
+        assertThat(receive(1, new Message.Ack(sequence, 0))).contains(send(1, request));
+    }
+
     @Test
     void aStaleConfirmRequestGetsTheCurrentRecord() {
         addMembers(2);
