@@ -203,7 +203,12 @@ final class FlowControl {
         PublisherLog.Link link = log.linkOrNull(from);
         if (link == null && context.topology.isStable()) noteFetcher(from);
         if (link == null || !log.isReliable()) return;
-        link.window.onAck(acked.limit(), log.endOffset(), context.nowNanos);
+        // A neighbor that is stalled may not know of the other busy publishers, but this node retains only this log's
+        // share for it.
+        long limit = log.retained.get(acked.low() + 1) instanceof PublisherLog.Retained next
+                ? Math.min(acked.limit(), next.data.start().offset() + windowBytes())
+                : acked.limit();
+        link.window.onAck(limit, log.endOffset(), context.nowNanos);
         link.window.onPaused(acked.paused(), context.nowNanos);
         probeLaterIfClosed(log, link);
     }

@@ -683,6 +683,17 @@ class TopicProtocolTest {
         assertThat(node.context.peers.get(C).inFlight()).containsOnlyKeys(new TopicContext.BatchId(KEY, 2));
     }
 
+    /** C is stalled at the first batch, and grants more than this node retains for it. D has everything. */
+    @Test
+    void aNeighborGetsNoLargerWindowThanThisNodeHas() {
+        for (long number = 1; number <= 3; number++) receive(B, payload(number, 0), 0);
+        receive(C, ack(KEY, 1, 10 * WINDOW), 0);
+        receive(D, ack(KEY, 3), 0);
+
+        assertThat(receive(B, new TopicMessage.WindowProbe(KEY), 0))
+                .contains(send(B, ack(KEY, 3, Batches.end(1).offset() + WINDOW)));
+    }
+
     @Test
     void aPublisherKeepsItsLastChild() {
         publish(Guarantee.RELIABLE, BYTES, 0);
