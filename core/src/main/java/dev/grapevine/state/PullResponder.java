@@ -67,7 +67,9 @@ final class PullResponder {
 
     private void forgetSilentPullers() {
         long sinceNanos = context.nowNanos - Followers.SILENT_INTERVALS * context.settings.intervalNanos();
-        while (!pullers.isEmpty() && pullers.firstEntry().getValue().heardNanos < sinceNanos) pullers.pollFirstEntry();
+        // One that waits for the bandwidth limit has no reason to call.
+        pullers.entrySet()
+                .removeIf(puller -> puller.getValue().heardNanos < sinceNanos && !waiting.containsKey(puller.getKey()));
     }
 
     /** Queues a gossip request that has to wait for the bandwidth limit. */

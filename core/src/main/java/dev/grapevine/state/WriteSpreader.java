@@ -137,6 +137,7 @@ final class WriteSpreader {
         OriginLog log = Objects.requireNonNull(store.logs.get(origin));
         List<Address> gateways = gateways(log.origin);
         for (Address gateway : gateways) if (!gateway.equals(source)) assign(gateway, log);
+        if (outbox.pullsAwaitBudget) return; // more followers would only slow down those of the last stream
         for (Address peer : sampleZone(FANOUT - gateways.size(), source)) outbox.offer(peer, List.of(origin), true);
     }
 

@@ -100,6 +100,19 @@ class StateThroughputTest {
             assertThat(node.state().status().sentBytes()).isLessThan(7 * copyBytes);
     }
 
+    /** Four copies of 1 MB take 63 s at the limit. The writes come in several streams, and each could add followers. */
+    @Test
+    @Tag("slow")
+    void underABandwidthLimitNoMemberGathersFollowers() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(30, 1)) {
+            cluster.settings(i -> Grapevine.builder("n" + i).stateBytesPerSecond(64 << 10));
+            settle(cluster);
+            for (int i = 0; i < 1_000; i++) map(cluster.node(0)).put("k" + i, value(cluster, VALUE_BYTES));
+            cluster.runFor(ofSeconds(63 * 5 / 4)); // allows for a fifth follower
+            assertThat(hasSize(cluster.nodes(), 1_000)).isTrue();
+        }
+    }
+
     /** The first value needs three seconds to reach the four followers, in which most members gossip with the writer. */
     @GrapevineTest(nodes = 20, seeds = 1)
     @Tag("slow")
