@@ -257,6 +257,7 @@ final class HealthInvariants {
                             || DEFECTS.stream().noneMatch(history.setup()::has))
                     .filter(kind -> kind != Kind.DEFINITIONS_DIFFER || !RateLimitWorkload.mayDiffer(history, at))
                     .filter(kind -> kind != Kind.JOB_FAILING || !isCostOfStop(alarms.fact()))
+                    .filter(kind -> kind != Kind.ISOLATED || !isAloneWhileOneIsDown(history, instance, at))
                     // A few large values take longer than the limit for lagging at that rate, so the lag is real.
                     .filter(kind -> kind != Kind.STATE_LAGGING
                             || !history.setup().has(Option.SLOW_REPLICATION)
@@ -283,6 +284,17 @@ final class HealthInvariants {
                         () -> instance + " reports " + kinds + ": "
                                 + alarms.fact().messages());
         }
+    }
+
+    /** A pod that takes long to restart stays listed, so the last node cannot know that it is not cut off from that one. */
+    private static boolean isAloneWhileOneIsDown(History history, Instance node, double at) {
+        List<Instance> others =
+                history.instances().stream().filter(other -> other != node).toList();
+        if (others.stream().anyMatch(other -> other.readyAt() <= at && at < other.stoppedAt())) return false;
+        Map<String, Double> downSince = new HashMap<>();
+        for (Instance other : others) if (other.startedAt() <= at) downSince.put(other.name(), other.endedAt());
+        return others.stream()
+                .anyMatch(next -> next.startedAt() > at && downSince.getOrDefault(next.name(), at) < at - AFTERMATH);
     }
 
     /** A graceful stop cuts the long job's run short, and occurrences are skipped after a stop of all. */

@@ -175,6 +175,32 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A dual-stack node behind a port mapping answers probes from its other address and another port, and TCP is blocked. */
+    @Test
+    void anAckCountsFromEitherAddressOfAMember() {
+        new Checker()
+                .replay("seed=5209635 members=2 kubernetes ipv6 tcp-dropped port-mappings firewall(0,1,1)")
+                .assertPassed();
+    }
+
+    /** One of three pods needs 88 s to restart, and a second one is replaced again and again. */
+    @Test
+    @Tag("nightly")
+    void theLastNodeMayReportIsolationWhileAListedPodIsDown() {
+        new Checker()
+                .replay("seed=5209011 members=3 kubernetes arbiter restart(1.834,87.781,2) churn(57.669,30.112,3)")
+                .assertPassed();
+    }
+
+    /** A burst of 1 MB at a cold start of 29 nodes under a bandwidth limit. Its writer, and then a relay, gathered followers. */
+    @Test
+    @Tag("nightly")
+    void aThrottledBurstReachesALargeCluster() {
+        new Checker()
+                .replay("seed=5205482 members=29 ledger disks custom-gossip slow-replication bursts")
+                .assertPassed();
+    }
+
     /** Nine members may have two requests under way each. While the owner is paused, each passes one of a limit of three. */
     @Test
     @Tag("nightly")
