@@ -27,6 +27,8 @@ final class LocalMember {
     private static final long WINNER_BONUS_MILLIS = 60_000;
     static final long HAS_PEERS_BONUS_MILLIS =
             1L << 38; // a node that has peers always counts as older than one that has none
+    // If neither has peers, the one that received the other's join counts as older.
+    private static final long CHALLENGER_BONUS_MILLIS = HAS_PEERS_BONUS_MILLIS / 2;
 
     private static final int MAX_KNOWN_PEERS = 16;
     // A choice: time for the claims of the other side to arrive after a short partition.
@@ -45,6 +47,7 @@ final class LocalMember {
     private @Nullable Address observedAddress; // the source address that a peer last reported for our packets
     private @Nullable Member conflicting; // the member that holds our name; if set, this node is excluded
     private long conflictingSeenNanos; // when that member was last heard of
+    private boolean hasChallenged; // whether this node has answered another claim to its name, and not yielded since
     private long resumedNanos = Long.MIN_VALUE / 2; // when the last long pause ended
     private long declaredIncarnation = -1; // the last of which this node has heard that it was declared failed
     private long pausedIncarnation = -1;
@@ -310,6 +313,7 @@ final class LocalMember {
      * replies.
      */
     void challenge(Member claim, ReturnAddress from) {
+        hasChallenged = true;
         context.send(claim.address(), new Message.NameConflict(context.self.member, ageMillis()));
         if (from.address().equals(claim.address())) report(claim, from);
     }
@@ -325,7 +329,9 @@ final class LocalMember {
     }
 
     private long ageMillis() {
-        return context.health.connectedNanos() / 1_000_000 + (context.table.live() > 1 ? HAS_PEERS_BONUS_MILLIS : 0);
+        long bonusMillis =
+                context.table.live() > 1 ? HAS_PEERS_BONUS_MILLIS : hasChallenged ? CHALLENGER_BONUS_MILLIS : 0;
+        return context.health.connectedNanos() / 1_000_000 + bonusMillis;
     }
 
     /** Handles a conflict with {@code other}, which has our name and this age. */
@@ -334,11 +340,7 @@ final class LocalMember {
         if (conflicting != null) conflictingSeenNanos = context.nowNanos;
         if (conflicting != null || !other.name().equals(self.name()) || self.hasAddress(other.address())) return;
         long localAge = ageMillis();
-        // If neither node has peers, the one that received the join keeps the name.
-        boolean isJoiner = context.table.live() == 1 && !isReported(other);
-        if (isJoiner
-                || ageMillis > localAge
-                || ageMillis == localAge && other.address().compareTo(self.address()) > 0) {
+        if (ageMillis > localAge || ageMillis == localAge && other.address().compareTo(self.address()) > 0) {
             yieldName(other, from);
             return;
         }
@@ -348,13 +350,9 @@ final class LocalMember {
         report(other, from);
     }
 
-    /** A dual-stack process may have swapped its two addresses since. */
-    private boolean isReported(Member other) {
-        return reportedConflict != null && other.hasAddress(reportedConflict);
-    }
-
     private void report(Member loser, ReturnAddress from) {
-        if (isReported(loser)) return;
+        // A dual-stack process may have swapped its two addresses since.
+        if (reportedConflict != null && loser.hasAddress(reportedConflict)) return;
         reportedConflict = loser.address();
         context.publish(new MembershipEvent.NameConflict(context.self.member, loser, false, from.address()));
     }
@@ -365,8 +363,9 @@ final class LocalMember {
         conflicting = winner;
         conflictingSeenNanos = context.nowNanos;
         context.publish(new MembershipEvent.NameConflict(winner, context.self.member, true, from.address()));
-        if (!from.address().equals(winner.address()))
-            context.send(winner.address(), new Message.NameConflict(context.self.member, ageMillis()));
+        hasChallenged = false;
+        // So that the winner reports the conflict too. No process yields to this age.
+        context.send(winner.address(), new Message.NameConflict(self, 0));
         List<KnownPeer> peers = new ArrayList<>(KnownPeer.of(winner));
         for (Member member : context.liveMembersExcept(self.name()))
             if (peers.size() < MAX_KNOWN_PEERS) peers.addAll(KnownPeer.of(member));

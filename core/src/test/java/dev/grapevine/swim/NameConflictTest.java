@@ -8,10 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Of two processes with one name, both of which have peers, exactly one keeps it. */
+/** Of two processes with one name, exactly one keeps it. */
 @Tag("mutation")
 class NameConflictTest {
     private static DrivenNode processAt(int addressId) {
@@ -78,6 +81,23 @@ class NameConflictTest {
         seed.receive(address(20), new Message.Join(joiner, address(10), 0));
         seed.receive(v6, new Message.NameConflict(joiner.withAddress(v6, 1).withAlternateAddress(address(20)), 0));
         assertThat(seed.membership.conflictingMember()).isNull();
+    }
+
+    /** Over TCP, and through a NAT, a join does not come from the address that the joiner advertises. */
+    @ParameterizedTest
+    @CsvSource({"5, 1, 20", "1, 5, 20", "5, 1, 21", "1, 5, 21"})
+    void ofTwoLoneProcessesTheSeedKeepsTheNameWhateverTheirAgesAndSourceAddresses(
+            int seedAge, int joinerAge, int joinerSource) {
+        DrivenNode seed = new DrivenNode(member(0).withAddress(address(10), 0), LAN);
+        DrivenNode joiner = new DrivenNode(member(0).withAddress(address(20), 0), LAN);
+        seed.runFor(seedAge * INTERVAL);
+        joiner.runFor(joinerAge * INTERVAL);
+        seed.receive(address(joinerSource), new Message.Join(joiner.membership.self(), address(10), 0));
+        for (var claim : seed.sentTo(address(20), Message.NameConflict.class)) joiner.receive(address(11), claim);
+        for (var answer : joiner.sentTo(address(10), Message.NameConflict.class)) deliver(answer, seed);
+        assertThat(seed.membership.conflictingMember()).isNull();
+        assertThat(joiner.membership.conflictingMember()).isEqualTo(seed.membership.self());
+        assertThat(seed.events(MembershipEvent.NameConflict.class)).hasSize(1);
     }
 
     @Test
