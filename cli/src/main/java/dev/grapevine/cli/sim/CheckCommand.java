@@ -165,6 +165,11 @@ public final class CheckCommand extends ReportingCommand {
                 }
 
                 @Override
+                public void onFailure(String invariant, String found) {
+                    if (keepsGoing) output.printError(invariant + " is violated by " + found);
+                }
+
+                @Override
                 public void onShrinking(String invariant, String found) {
                     progress.note("shrinking");
                     output.printError(invariant + " is violated; shrinking " + found);

@@ -38,6 +38,14 @@ class CheckCommandTest {
         assertThat(report).content().contains("sold-once");
     }
 
+    @Test
+    void aSearchThatKeepsGoingPrintsThePlanOfEveryFailure() {
+        String printed = check(1, "--only tickets,partition --nodes 3 --seeds 6 --keep-going --no-shrink".split(" "));
+
+        assertThat(printed.lines().filter(line -> line.contains("sold-once is violated by seed=")))
+                .hasSizeGreaterThan(1);
+    }
+
     @ParameterizedTest(name = "{0}")
     @CsvSource(
             delimiter = '|',

@@ -57,6 +57,9 @@ public final class Checker {
         /** Another history has been checked. */
         default void onHistory(long histories) {}
 
+        /** A history has violated an invariant. The report keeps only the first such history of each invariant. */
+        default void onFailure(String invariant, String plan) {}
+
         /** The search is over, and a failure is about to be shrunk. */
         default void onShrinking(String invariant, String plan) {}
     }
@@ -300,7 +303,10 @@ public final class Checker {
                     (keepsGoing || totals.found().isEmpty())
                             && !isOver.getAsBoolean()
                             && (seed = next.getAndIncrement()) < end; ) {
-                runner.run(swarm.draw(seed), isOver).ifPresent(totals::add);
+                runner.run(swarm.draw(seed), isOver).ifPresent(evaluation -> {
+                    for (String invariant : totals.add(evaluation))
+                        listener.onFailure(invariant, evaluation.plan().toString());
+                });
                 listener.onHistory(totals.histories());
             }
         };

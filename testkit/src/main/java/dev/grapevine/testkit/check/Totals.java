@@ -12,7 +12,9 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Adds up the evaluations of one search. Thread-safe. */
 final class Totals {
@@ -57,8 +59,12 @@ final class Totals {
         return histories;
     }
 
-    /** Of several failures of one invariant it keeps that of the lowest seed, so that the number of threads does not matter. */
-    synchronized void add(Evaluation evaluation) {
+    /**
+     * Of several failures of one invariant it keeps that of the lowest seed, so that the number of threads does not matter.
+     *
+     * @return the invariants for which this history fails the search
+     */
+    synchronized Set<String> add(Evaluation evaluation) {
         histories++;
         simulatedSeconds += evaluation.history().now();
         evaluation.applied().forEach(invariant -> applied.merge(invariant, 1L, Long::sum));
@@ -72,12 +78,14 @@ final class Totals {
                                 name,
                                 before.histories() + 1,
                                 before.histories() == 0 ? seconds() : before.firstAfter())));
+        Set<String> violated = new TreeSet<>();
         for (Finding finding : evaluation.findings())
-            if (finding.knownFault().equals(wanted))
+            if (finding.knownFault().equals(wanted) && violated.add(finding.invariant()))
                 found.merge(
                         finding.invariant(),
                         new Found(evaluation, finding),
                         (one, other) -> seed(one) <= seed(other) ? one : other);
+        return violated;
     }
 
     private static long seed(Found found) {
