@@ -124,10 +124,10 @@ final class Group {
         return channels.computeIfAbsent(peer, name -> new Channel(name, view.epoch(), limits));
     }
 
-    /** Sends a message, unless the member is empty. Whatever matters is sent again in the next epoch. */
+    /** Sends a message, unless the receiver is no member. Whatever matters is sent again in the next epoch. */
     void send(String member, GroupMessage message) {
         if (member.equals(self)) loopback.add(message);
-        else if (!member.isEmpty()) channel(member).unacked.add(message);
+        else if (isMember(member)) channel(member).unacked.add(message);
     }
 
     boolean hasBacklog(String member) {

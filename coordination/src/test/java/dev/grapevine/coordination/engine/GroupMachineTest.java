@@ -25,12 +25,16 @@ class GroupMachineTest {
     private static final GroupView VIEW = view(1);
 
     private static GroupView view(long epoch) {
+        return view(epoch, "b");
+    }
+
+    private static GroupView view(long epoch, String peer) {
         return new GroupView(
                 epoch,
-                List.of("a", "b"),
-                new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer("b", 2, 0, 1)), 0, Limits.DEFAULT),
+                List.of("a", peer),
+                new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer(peer, 2, 0, 1)), 0, Limits.DEFAULT),
                 new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
-                List.of("a", "b"),
+                List.of("a", peer),
                 List.of(),
                 1);
     }
@@ -174,6 +178,28 @@ class GroupMachineTest {
             machine.end();
         }
         assertThat(machine.silentMembers()).containsExactly("b");
+    }
+
+    @Test
+    void nobodyWaitsForAHolderThatIsNoLongerAMember() {
+        GroupMachine machine = machine();
+        GroupMessage acquire = new GroupMessage.Acquire(1, "l/door", Acquisition.Mode.WAIT);
+        machine.onRequest("b", new Frame(1, 0, 0, List.of(acquire, new GroupMessage.Synced())));
+        GroupView withoutHolder = view(2, "c");
+        machine.begin(withoutHolder, 0, 0);
+        machine.onRequest("c", new Frame(2, 0, 0, List.of(acquire)));
+
+        // The barrier takes so long that the holder is due to hear of the waiter.
+        machine.begin(withoutHolder, 2 * SECOND, 0);
+        Frame grant = machine.onRequest("c", new Frame(2, 1, 0, List.of(new GroupMessage.Synced())));
+        machine.onRequest("c", new Frame(2, 2, grant.messages().size(), List.of()));
+        for (int second = 3; second < 30; second++) {
+            machine.begin(withoutHolder, second * SECOND, 0);
+            machine.end();
+        }
+
+        assertThat(grant.messages()).last().isInstanceOf(GroupMessage.Granted.class);
+        assertThat(machine.silentMembers()).isEmpty();
     }
 
     @Test
