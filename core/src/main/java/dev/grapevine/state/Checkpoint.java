@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param id above those of the parents; see {@link Horizon}
  * @param wallMillis when it was made, by the {@link MajorityClock}
  * @param parents several if the members were apart, and made checkpoints of their own
- * @param completed the origins that have advanced, with their versions
+ * @param completed the origins that have advanced, with their versions. The others are repeated in time, so that the
+ *     checkpoints which a newcomer finds list all the state
  * @param retired likewise those that have ended, and whose values are all overwritten
  * @param gaps those that have ended, and of which some updates are missing, each with its {@link OriginLog#gapDigest}.
  *     A member that is away may have them, so a gap is closed only when the checkpoint is forgotten

@@ -100,7 +100,8 @@ final class Checkpointer {
         boolean isDue = mustWrite(ownMillis)
                 || nextHorizon(ownMillis) != null
                 || !checkpoints.forgottenKeys().isEmpty();
-        dueSinceNanos = isDue && !guard.isCatchingUp() ? Math.min(dueSinceNanos, context.nowNanos) : Long.MAX_VALUE;
+        boolean isBehind = guard.isCatchingUp() || laggards.isBehindPeer();
+        dueSinceNanos = isDue && !isBehind ? Math.min(dueSinceNanos, context.nowNanos) : Long.MAX_VALUE;
         int rank = written == newest && hasTooManyDeletes() ? 0 : context.view.selfIndex();
         if (dueSinceNanos > context.nowNanos - rank * context.settings.collectNanos()) return;
         long nowMillis = Math.min(clock.read(), Horizon.MAX_MILLIS);
@@ -172,8 +173,7 @@ final class Checkpointer {
                 checkpoints.horizon().cluster(),
                 nowMillis,
                 checkpoints.heads(),
-                logs.vector(log ->
-                        log.origin.shared() && !log.isRetired() && log.complete > log.checkpointed ? log.complete : 0),
+                unlisted(nowMillis),
                 logs.vector(log -> log.isRetired() && !log.isArchived() ? log.complete : 0),
                 logs.vector(log -> log.ended ? log.gapDigest() : 0),
                 taken);
@@ -182,6 +182,18 @@ final class Checkpointer {
         context.store.put(context.sharedOrigin, next.key(), null, next.toValue(), 0);
         context.onLocalWrite(context.sharedOrigin);
         written = next.id();
+    }
+
+    /** Returns the versions that the newer half of the history does not list. Age or memory may soon end the older half. */
+    private VersionVector unlisted(long nowMillis) {
+        List<Long> ids = List.copyOf(checkpoints.passed().keySet());
+        long halfMillis = Math.max(
+                nowMillis - context.settings.maxSeparationNanos() / 2_000_000,
+                ids.isEmpty() ? 0 : Horizon.millisOf(ids.get(ids.size() / 2)));
+        return context.store.logs.vector(log -> {
+            boolean isListed = log.complete <= log.checkpointed && Horizon.millisOf(log.checkpointedIn) >= halfMillis;
+            return log.origin.shared() && !log.isRetired() && !isListed ? log.complete : 0;
+        });
     }
 
     private void remove(Collection<StateKey> keys) {

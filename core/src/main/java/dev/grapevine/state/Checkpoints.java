@@ -190,7 +190,7 @@ final class Checkpoints {
     }
 
     private void list(Checkpoint checkpoint) {
-        logs.onCheckpoint(checkpoint.completed(), checkpoint.retired());
+        logs.onCheckpoint(checkpoint.id(), checkpoint.completed(), checkpoint.retired());
         retiredOrigins += checkpoint.retired().size();
     }
 

@@ -43,6 +43,11 @@ final class Laggards {
         return context.nowNanos < graceUntilNanos || announced.stream().anyMatch(this::isLive);
     }
 
+    /** Such a member must write no checkpoint. That would become the peer's newest, and hide the one that it has not passed. */
+    boolean isBehindPeer() {
+        return goal != null;
+    }
+
     private boolean isLive(String name) {
         return context.members.get(name) instanceof Member member && member.isLive();
     }

@@ -33,6 +33,7 @@ final class OriginLog {
     long complete; // every update up to this version is known or was overwritten
     long collected; // highest version whose tombstone was collected here
     long checkpointed; // highest version that a passed checkpoint has listed
+    long checkpointedIn; // the id of a checkpoint that lists that version
     long archived; // highest version with which one lists it as retired
     long startedMillis; // the generation of its process; 0 unless this one has seen it as a member
     long changedNanos; // when maxVersion last advanced

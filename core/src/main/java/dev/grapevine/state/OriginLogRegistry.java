@@ -124,10 +124,13 @@ final class OriginLogRegistry {
     }
 
     /** Notes the versions of a checkpoint that this replica has passed. */
-    void onCheckpoint(VersionVector completed, VersionVector retired) {
-        for (int i = 0; i < completed.size(); i++)
-            if (get(completed.origin(i)) instanceof OriginLog log)
-                log.checkpointed = Math.max(log.checkpointed, completed.version(i));
+    void onCheckpoint(long id, VersionVector completed, VersionVector retired) {
+        for (int i = 0; i < completed.size(); i++) {
+            if (!(get(completed.origin(i)) instanceof OriginLog log) || completed.version(i) < log.checkpointed)
+                continue;
+            log.checkpointed = completed.version(i);
+            log.checkpointedIn = id;
+        }
         for (int i = 0; i < retired.size(); i++) {
             if (!(get(retired.origin(i)) instanceof OriginLog log)) continue;
             log.checkpointed = Math.max(log.checkpointed, retired.version(i));

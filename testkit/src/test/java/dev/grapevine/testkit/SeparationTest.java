@@ -442,6 +442,22 @@ class SeparationTest {
             assertThat(map(node).keys()).hasSize(31).doesNotContain(deleted);
     }
 
+    /** The first member writes checkpoints, which its peer passes at once. That must not hide that it lags. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    @Tag("slow")
+    void aConnectedMemberMayLagForLongerThanTheSeparation(int writer) {
+        start(ofSeconds(20));
+        stop(0, 1, 4, 5);
+        cluster.simulation().bandwidth(cluster.host(writer), 40_000);
+        for (int i = 0; i < 2_500; i++) map(writer).put("k" + i, "x".repeat(1_000));
+
+        cluster.runFor(ofMinutes(3));
+
+        assertThat(nodesThatSetAside()).isEmpty();
+        for (int node : List.of(2, 3)) assertThat(map(node).keys()).hasSize(2_502);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Tag("nightly")
