@@ -261,8 +261,7 @@ final class PairwiseSessions implements Datagrams {
     private void reset(Address to, ByteBuffer packet) {
         ByteBuffer reset = context.effects.buffer(Envelope.PAIRWISE_PREFIX_BYTES);
         reset.put(packet.slice(packet.position(), Envelope.PAIRWISE_PREFIX_BYTES));
-        context.countSent(to, reset.position());
-        context.effects.add(new Effect.SendDatagram(to, reset.flip()));
+        emit(to, reset);
     }
 
     private @Nullable ByteBuffer decrypt(Session session, Address from, ByteBuffer packet) {
@@ -300,8 +299,7 @@ final class PairwiseSessions implements Datagrams {
     public void send(Address to, ByteBuffer body, boolean isJoin) {
         if (receiving != null && isSender(to)) {
             allowance -= overheadBytes() + body.remaining();
-            if (!context.mayBeExpiredNatFlow(to))
-                transmit(receiving, allowance >= 0 ? source : context.socketAddress(receiving.address), body);
+            transmit(receiving, allowance >= 0 ? source : context.socketAddress(receiving.address), body);
             return;
         }
         Address peer = context.advertisedAddress(to); // a dual-stack member may have swapped its addresses
@@ -339,8 +337,13 @@ final class PairwiseSessions implements Datagrams {
     private void transmit(Session session, Address to, ByteBuffer body) {
         ByteBuffer packet = context.effects.buffer(overheadBytes() + body.remaining());
         context.tlsEnvelope.encryptPairwise(body, session.sendKey, session.id, ++session.sent, packet);
+        emit(to, packet);
+        if (session.sent == Integer.MAX_VALUE) remove(session); // long before the counter repeats
+    }
+
+    private void emit(Address to, ByteBuffer packet) {
+        if (context.mayBeExpiredNatFlow(to)) return;
         context.countSent(to, packet.position());
         context.effects.add(new Effect.SendDatagram(to, packet.flip()));
-        if (session.sent == Integer.MAX_VALUE) remove(session); // long before the counter repeats
     }
 }

@@ -176,6 +176,14 @@ class GuaranteesTest {
     }
 
     /** A dual-stack node behind a port mapping answers probes from its other address and another port, and TCP is blocked. */
+    /** A request waits through the pause, and its reply is not sent at once. The NAT has forgotten its flow by then. */
+    @Test
+    void withTlsNoLateReplyGoesIntoAnExpiredNatFlow() {
+        new Checker()
+                .replay("seed=5611713 members=4 tls port-mappings pause(1.129,45,1) one-way(0.006,1.111,2)")
+                .assertPassed();
+    }
+
     @Test
     void anAckCountsFromEitherAddressOfAMember() {
         new Checker()
