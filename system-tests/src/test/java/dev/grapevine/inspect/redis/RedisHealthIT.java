@@ -73,6 +73,7 @@ class RedisHealthIT {
     private Jedis replicate(Jedis server) throws Exception {
         all.add(servers.replicate(server));
         await(() -> all.stream().allMatch(each -> each.clusterNodes().contains("slave")));
+        await(() -> all.getLast().clusterInfo().contains("cluster_state:ok"));
         server.set(server.equals(master) ? KEY : "c", "1");
         await(() -> server.waitReplicas(1, 1_000) == 1);
         return all.getLast();
@@ -311,11 +312,22 @@ class RedisHealthIT {
         }
     }
 
+    /** Valkey does so while it loads its data, but Redis 7.0 does not. */
+    private static boolean describesCluster(Jedis server) {
+        try {
+            return server.clusterNodes().contains("myself");
+        } catch (JedisException loading) {
+            return false;
+        }
+    }
+
     @Test
     void aMasterIsLoading() throws Exception {
         reload(master);
         assertThat(write("1")).contains("LOADING");
-        for (InspectionSnapshot snapshot : assertTurnsAllAway(addressOf(master) + " is loading its data"))
+        String evidence = addressOf(master) + " is loading its data";
+        for (InspectionSnapshot snapshot :
+                describesCluster(master) ? assertHealth(ADMIN, Status.DOWN, evidence) : assertTurnsAllAway(evidence))
             assertThat(snapshot.warnings().toString()).contains("Wait until").doesNotContain("Bring");
     }
 
