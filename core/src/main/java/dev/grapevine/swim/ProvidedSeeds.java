@@ -155,7 +155,12 @@ final class ProvidedSeeds {
 
     /** A provider that has never answered is no evidence of a cold start, so a lone node waits for it indefinitely. */
     boolean isAwaited(long nowNanos, boolean hasJoined) {
-        return isStarting(nowNanos) || !isComplete && !hasJoined && isSilent();
+        return isStarting(nowNanos) || hasLostSeed(nowNanos) || !isComplete && !hasJoined && isSilent();
+    }
+
+    /** A seed that has answered the join and then failed may never have said that it has data. It is awaited like a silent one. */
+    private boolean hasLostSeed(long nowNanos) {
+        return nowNanos < awaitUntilNanos && context.table.failed() > 0 && listsUnreachablePeer();
     }
 
     void onPause(long pauseNanos) {

@@ -175,7 +175,6 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
-    /** A dual-stack node behind a port mapping answers probes from its other address and another port, and TCP is blocked. */
     /** A request waits through the pause, and its reply is not sent at once. The NAT has forgotten its flow by then. */
     @Test
     void withTlsNoLateReplyGoesIntoAnExpiredNatFlow() {
@@ -184,6 +183,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** The last member with the data admits a newcomer and is then paused. The listing does not say that it is ready. */
+    @Test
+    void twoNewcomersWaitForAListedSeedThatFailsBeforeItSaysThatItHasData() {
+        new Checker()
+                .replay(
+                        "seed=5678965 members=3 ledger sessions staggered-start kubernetes plain-listing early-reaping reordering history-kibibytes=8 writes-per-input=2 settle(0,0,0) restart(3.55,21.758,2) crash-loop(21.783,0.002,3) settle(0,0,0) settle(0,0,0) restart(1.45,0.046,7) crash-loop(0.007,1,8) pause-on-event(0.011,8.979,9)")
+                .assertPassed();
+    }
+
+    /** A dual-stack node behind a port mapping answers probes from its other address and another port, and TCP is blocked. */
     @Test
     void anAckCountsFromEitherAddressOfAMember() {
         new Checker()
