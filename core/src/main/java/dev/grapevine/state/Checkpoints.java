@@ -148,15 +148,15 @@ final class Checkpoints {
     }
 
     /**
-     * Returns whether a checkpoint that came before a delete lists it. It searches only those that were made after the delete by the
-     * clocks, which are usually none. A wrong clock just makes another checkpoint list the delete again.
+     * Returns whether a checkpoint that came before a delete lists it. A timestamp may be ahead of all clocks, so it does not
+     * tell which to search. For an expiry, those are the ones after its deadline, which are usually none.
      */
     boolean lists(long hash, Sibling delete) {
         if (delete.timestamp() > newestDelete) return false;
-        long millis = delete.hasDeadline() ? delete.deadlineMillis() : HybridClock.millisOf(delete.timestamp());
         for (Checkpoint checkpoint : entries.descendingMap().values()) {
-            if (checkpoint.wallMillis() < millis) break;
-            if (checkpoint.deletes().timestampOf(hash) >= delete.timestamp()) return true;
+            if (delete.hasDeadline() && checkpoint.wallMillis() < delete.deadlineMillis()) break;
+            PackedDeletes listed = checkpoint.deletes();
+            if (listed.newest() >= delete.timestamp() && listed.timestampOf(hash) >= delete.timestamp()) return true;
         }
         return false;
     }
