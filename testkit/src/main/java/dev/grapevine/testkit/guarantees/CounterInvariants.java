@@ -156,6 +156,7 @@ final class CounterInvariants {
         for (Event<Residue> end : Values.finalReads(history, Residue.class)) {
             boolean canPurge = history.isHealthy(end.at(), end.at())
                     && history.running().size() > 1
+                    && !isOnlyHostLeft(history)
                     && !history.had(0, end.at(), Cause.PAUSE)
                     && !HealthInvariants.isReported(
                             history, Set.of(NodeHealth.Feature.MEMBERSHIP, NodeHealth.Feature.STATE), end.at());
@@ -163,5 +164,16 @@ final class CounterInvariants {
                     + (allHaveExpired && canPurge ? end.fact().expiredBytes() : 0);
             checks.require(bytes == 0, end.at(), "Residue", () -> bytes + " bytes are left on " + end.instance());
         }
+    }
+
+    /** One host's clock purges nothing for another writer until the failed members, which may only be cut off, are reaped. */
+    private static boolean isOnlyHostLeft(History history) {
+        long machines = history.running().stream()
+                .map(instance -> instance.pod().machine())
+                .distinct()
+                .count();
+        return machines == 1
+                && history.events(MemberWorkload.FinalHealth.class).stream()
+                        .anyMatch(health -> health.fact().failedMembers() > 0);
     }
 }

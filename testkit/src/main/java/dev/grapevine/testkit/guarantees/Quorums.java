@@ -204,7 +204,12 @@ final class Quorums {
         participantsBetween(history, history.lastHealthy(since), at)
                 .filter(participant -> hasStartedCutOff(history, participant, history.lastHealthy(since)))
                 .forEach(participant -> lost.add(participant.name()));
-        return hasEnded && lost.size() > tolerated(history, since);
+        // Those that have left gracefully before have given up their votes.
+        boolean hasLostOneOfTwo = participantsBetween(history, since, at)
+                .filter(instance -> lost.contains(instance.name()) && instance.endedAt() <= at)
+                .anyMatch(instance -> instance.stoppedAt() == instance.endedAt()
+                        && participants(history, instance.endedAt()).size() == 2);
+        return hasLostOneOfTwo || hasEnded && lost.size() > tolerated(history, since);
     }
 
     private static boolean hasStartedCutOff(History history, Instance participant, double since) {

@@ -34,6 +34,30 @@ class GuaranteesTest {
     }
 
     @Test
+    void aRingThatHasShrunkToTwoVotersMayStopWhenOneCrashesForGood() {
+        new Checker()
+                .replay(
+                        "seed=5620075 members=3 jobs disks new-addresses settle(0,0,0) mass-crash(1.03,20.869,2) crash-on-event(20.891,0.002,3)")
+                .assertPassed();
+    }
+
+    @Test
+    void aLoneMemberWithAnotherArbiterLeavesNoJobRecordToItsSuccessor() {
+        new Checker()
+                .replay(
+                        "seed=5688908 members=1 jobs kubernetes three-voters add-arbiter(0.849,1,1) settle(0,0,0) bad-rollout(5.455,7,5) crash(0.002,6.975,6)")
+                .assertPassed();
+    }
+
+    @Test
+    void expiredValuesMayStayOnTheLastHostWhileAMemberIsFailed() {
+        new Checker()
+                .replay(
+                        "seed=5648067 members=2 counters shared-machines arbiter settle(0,0,0) partition-with-churn(0.964,86.157,2) partition-with-churn(4.474,1,3)")
+                .assertPassed();
+    }
+
+    @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
                 .replay(
