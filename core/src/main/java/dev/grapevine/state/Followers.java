@@ -54,7 +54,7 @@ final class Followers {
 
     private final class Follower {
         final long origin;
-        final WriteWindow window = new WriteWindow(windowBytes, context.settings.intervalNanos());
+        final WriteWindow window = new WriteWindow(context.settings);
         State state = State.CATCH_UP;
         long version; // where its window starts
         long heardNanos;

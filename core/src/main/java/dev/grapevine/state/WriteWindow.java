@@ -17,7 +17,8 @@ final class WriteWindow {
     private static final int ROUND_TRIPS = 3; // a write waits for the outstanding pull, travels, and is acknowledged
 
     private final long maxBytes;
-    private final long queueNanos;
+    private final long queueNanos; // how long a write may wait for the follower, beyond what the distance takes
+    private final double maxBytesPerNano;
     private long bytes = INITIAL_BYTES;
     private long excusedBytes;
     private long delayNanos;
@@ -25,10 +26,10 @@ final class WriteWindow {
     private long gapNanos = NEVER; // between the last two pulls
     private long roundTripNanos = NEVER;
 
-    /** @param queueNanos how long a write may wait for the follower, beyond what the distance takes */
-    WriteWindow(long maxBytes, long queueNanos) {
-        this.maxBytes = maxBytes;
-        this.queueNanos = queueNanos;
+    WriteWindow(StateSettings settings) {
+        maxBytes = settings.writeWindowBytes();
+        queueNanos = settings.intervalNanos();
+        maxBytesPerNano = settings.bytesPerSecond() / 1e9;
     }
 
     long bytes() {
@@ -73,6 +74,8 @@ final class WriteWindow {
         if (roundTripNanos == NEVER) return;
         double targetNanos = queueNanos + ROUND_TRIPS * (double) roundTripNanos;
         double discounted = bytes * (excusedBytes > 0 ? 1 : Math.min(1, targetNanos / (ageNanos + 1)));
-        bytes = Math.clamp((long) Math.max(discounted, ackedBytes * targetNanos / (gapNanos + 1)), MIN_BYTES, maxBytes);
+        // The token bucket of a bandwidth limit lets its burst pass at any speed.
+        double sampled = Math.min(ackedBytes * targetNanos / (gapNanos + 1), maxBytesPerNano * targetNanos);
+        bytes = Math.clamp((long) Math.max(discounted, sampled), MIN_BYTES, maxBytes);
     }
 }

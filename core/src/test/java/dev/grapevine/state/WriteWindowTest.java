@@ -125,4 +125,13 @@ class WriteWindowTest {
         write(3);
         assertThat(paused.backlogNanos()).isLessThan(2 * INTERVAL);
     }
+
+    @Test
+    void underABandwidthLimitOneQuickAckDoesNotOpenTheWindow() {
+        WriteWindow window = new WriteWindow(new StateSettings(INTERVAL, writer.settings.heartbeatNanos(), 64 << 10));
+        window.onPull(false, 0);
+        window.onPull(true, MILLI);
+        window.onAck(8_000, MILLI);
+        assertThat(window.bytes()).isEqualTo(WriteWindow.INITIAL_BYTES);
+    }
 }
