@@ -243,8 +243,15 @@ public final class Run {
         before.forEach((instance, bytes) -> {
             Host host = cluster.host(instance);
             long heapBytes = Grapevine.class.getModule().isNamed() ? 0 : Footprint.of(SimulatedTls.unwrap(host));
+            int defectivePaths = instance.node().health().reasons().stream()
+                    .filter(reason -> reason.feature() == NodeHealth.Feature.NETWORK)
+                    .mapToInt(reason -> reason.affected().size())
+                    .sum();
             instance.record(new Lifecycle.Idle(
-                    isLastNight, heapBytes, (long) ((host.traffic().bytesSent() - bytes) / MEASUREMENT)));
+                    isLastNight,
+                    heapBytes,
+                    (long) ((host.traffic().bytesSent() - bytes) / MEASUREMENT),
+                    defectivePaths));
         });
     }
 

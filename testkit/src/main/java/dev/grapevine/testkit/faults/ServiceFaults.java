@@ -54,7 +54,10 @@ final class ServiceFaults {
         fault.cluster.platform.seeds.add(
                 trouble(fault, Topology.all(), mode, fault.random.nextDouble(MAX_CALL_SECONDS), 0));
         fault.cluster.begin(
-                Cause.SEEDS_OUTAGE, Topology.all(), "the seed provider is " + Plan.label(mode), fault.seconds);
+                Cause.SEEDS_OUTAGE,
+                Topology.all(),
+                "the seed provider " + (mode == RemoteService.Mode.SLOW ? "is " : "") + Plan.label(mode),
+                fault.seconds);
     }
 
     /** Lets one side of a partition lose the platform too. An operator may force-delete its pods, which run on. */

@@ -82,7 +82,7 @@ final class JobInvariants {
     }
 
     /** Returns whether a group without an arbiter has stood still during a period, because its voters had lost their memory. */
-    static boolean mayHaveLostRecord(History history, double from, double to) {
+    private static boolean mayHaveLostRecord(History history, double from, double to) {
         List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
         sessions.sort(Comparator.comparingDouble(session -> session.from));
         return Tenure.gaps(sessions, history.now()).stream()

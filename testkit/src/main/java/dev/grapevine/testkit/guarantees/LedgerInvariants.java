@@ -240,10 +240,26 @@ final class LedgerInvariants {
                         && append.invokedAt() > start.from()
                         && append.invokedAt() < start.from() + HandoffInvariants.JOIN_SECONDS - 1)
                     checks.require(
-                            append.succeeded() && append.endedAt() - append.invokedAt() < 1,
+                            append.succeeded() && append.endedAt() - append.invokedAt() < 1
+                                    || Excuse.THROTTLED.applies(checks, isBehindOwnTransfer(history, append, start)),
                             append.invokedAt(),
                             append.operation().key(),
                             append::toString);
         }
+    }
+
+    /** Returns whether the writer still owed an established member a large value, so that it would wait without the newcomer too. */
+    private static boolean isBehindOwnTransfer(History history, Call<Append> write, Disturbance start) {
+        Set<String> large = new HashSet<>();
+        for (Call<Append> earlier : history.calls(Append.class))
+            if (earlier.caller() == write.caller()
+                    && earlier.invokedAt() <= write.invokedAt()
+                    && earlier.operation().bytes() > 0)
+                large.add(earlier.operation().key());
+        return history.setup().has(Option.SLOW_REPLICATION)
+                && history.events(Saw.class).stream()
+                        .anyMatch(saw -> saw.at() > write.invokedAt()
+                                && saw.instance().readyAt() < start.from()
+                                && large.contains(saw.fact().key()));
     }
 }

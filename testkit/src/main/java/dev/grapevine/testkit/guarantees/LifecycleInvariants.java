@@ -285,7 +285,9 @@ final class LifecycleInvariants {
                 .filter(idle -> idle.instance().pod().isParticipant())
                 .mapToInt(idle -> idle.fact().isLastNight() ? 1 : -1)
                 .sum();
-        if (surplus > 0) return;
+        // A ring allocates its tables when it first runs.
+        double firstNight = history.events(Lifecycle.Idle.class).getFirst().at();
+        if (surplus > 0 || Quorums.tolerated(history, firstNight) < 0) return;
         BiConsumer<String, ToLongFunction<Lifecycle.Idle>> check = (what, value) -> checks.require(
                 last.stream().mapToLong(value).sum()
                         <= MAX_GROWTH * first.stream().mapToLong(value).sum(),
@@ -293,12 +295,11 @@ final class LifecycleInvariants {
                 "Idle",
                 () -> what + " has grown: " + first + " have become " + last);
         check.accept("the heap", Lifecycle.Idle::heapBytes);
-        // A job that was paused and runs again adds traffic, but no heap.
-        boolean hasJobs = history.setup().workloads().contains("jobs");
-        if (Excuse.LOST_JOB_RECORD.applies(
-                checks, hasJobs && JobInvariants.mayHaveLostRecord(history, 0, history.now()))) return;
-        // Two members that lose their path between the nights need a relay from then on.
-        if (history.setup().has(Option.DISCONNECTED_PAIR)) return;
+        // Jobs run on at night, and the cost of a run depends on how many members compete for it.
+        if (history.setup().workloads().contains("jobs")) return;
+        // A path whose defect has come to light is relayed or probed from then on.
+        if (last.stream().mapToInt(Lifecycle.Idle::defectivePaths).sum()
+                > first.stream().mapToInt(Lifecycle.Idle::defectivePaths).sum()) return;
         check.accept("the traffic", Lifecycle.Idle::bytesPerSecond);
     }
 }

@@ -20,6 +20,12 @@ final class MemberWorkload implements Workload {
     /** The process has learned of another member for the first time. */
     record Joined() {}
 
+    /** Returns whether a process had met another one by some time. */
+    static boolean hadJoined(Instance instance, double at) {
+        return instance.history().events(Joined.class).stream()
+                .anyMatch(joined -> joined.instance() == instance && joined.at() <= at);
+    }
+
     record DeclaredFailed(String member) {}
 
     /** Any other change of another member, for the reader of a timeline. */

@@ -11,12 +11,18 @@ import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
 import dev.grapevine.testkit.history.Pod;
+import dev.grapevine.testkit.history.Setup.Option;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** When state may be set aside. The other invariants excuse what that loses, so this one must not. */
 final class SeparationInvariants {
     static final List<Invariant> ALL =
             List.of(new Invariant("short-separations-merge", SeparationInvariants::shortSeparationsMerge));
+
+    /** Health reports a lag of 5 s, and is sampled twice a second. */
+    private static final double LAG_REPORTED_SECONDS = 5.5;
 
     private SeparationInvariants() {}
 
@@ -31,7 +37,9 @@ final class SeparationInvariants {
                 .findFirst()
                 .orElse(null);
         double at = first == null ? history.now() : first.at();
-        double since = apartSince(history, at);
+        double apart = apartSince(history, at);
+        // A member that only lags keeps its state, however long that lasts.
+        double since = apart < at ? laggingSince(history, apart) : apart;
         double window = mayLackMemory(history) || history.had(0, at, Cause.CLOCK)
                 ? StateSettings.MIN_SEPARATION_NANOS / 1e9
                 : history.setup().maxSeparation();
@@ -92,5 +100,18 @@ final class SeparationInvariants {
                 }
         }
         return since;
+    }
+
+    /** Under a bandwidth limit a member falls behind in a healthy cluster too. Returns when the lag began that was reported at a time. */
+    private static double laggingSince(History history, double at) {
+        if (!history.setup().has(Option.SLOW_REPLICATION)) return at;
+        Map<Instance, Double> lagging = new HashMap<>();
+        for (Event<MemberWorkload.Alarms> alarms : history.events(MemberWorkload.Alarms.class)) {
+            if (alarms.at() > at + LAG_REPORTED_SECONDS) break;
+            if (!alarms.fact().kinds().contains(NodeHealth.Kind.STATE_LAGGING)) lagging.remove(alarms.instance());
+            else if (alarms.instance().endedAt() >= at)
+                lagging.putIfAbsent(alarms.instance(), alarms.at() - LAG_REPORTED_SECONDS);
+        }
+        return lagging.values().stream().reduce(at, Math::min);
     }
 }

@@ -95,17 +95,12 @@ final class TopicInvariants {
                 checks.require(
                         hasReceived
                                 || isReportedLost(history, subscriber, published)
-                                || Excuse.BEFORE_JOIN.applies(checks, wasAlone(history, subscriber, published)),
+                                || Excuse.BEFORE_JOIN.applies(
+                                        checks, !MemberWorkload.hadJoined(subscriber, published.at())),
                         published.at(),
                         message,
                         () -> subscriber + " got neither " + message + " nor a loss event");
             }
-    }
-
-    /** Returns whether the subscriber had not met any other member yet. It was ready, so it had started cold. */
-    private static boolean wasAlone(History history, Instance subscriber, Event<Published> published) {
-        return history.events(MemberWorkload.Joined.class).stream()
-                .noneMatch(joined -> joined.instance() == subscriber && joined.at() <= published.at());
     }
 
     private static void noSilentGaps(History history, Checks checks) {

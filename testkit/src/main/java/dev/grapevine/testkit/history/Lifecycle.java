@@ -36,6 +36,10 @@ public sealed interface Lifecycle {
     /** An operator has called {@link Grapevine#forceLeave} for members that have ended, since its sync waited for them. */
     record Unblocked(List<String> members) implements Lifecycle {}
 
-    /** What it takes after a night without load: the heap of its protocols, and the bytes that it sends per second. */
-    record Idle(boolean isLastNight, long heapBytes, long bytesPerSecond) implements Lifecycle {}
+    /**
+     * What it takes after a night without load: the heap of its protocols, and the bytes that it sends per second.
+     *
+     * @param defectivePaths how many members its health names for faults of the network
+     */
+    record Idle(boolean isLastNight, long heapBytes, long bytesPerSecond, int defectivePaths) implements Lifecycle {}
 }

@@ -161,9 +161,10 @@ public record Setup(long seed, int members, List<String> workloads, Set<Option> 
 
     /** Returns the members' {@link Grapevine.Builder#maxSeparation} in seconds. */
     public double maxSeparation() {
-        return has(Option.SHORT_SEPARATION)
-                ? 10 * StrictMath.pow(12, random("separation").nextDouble())
-                : StateSettings.DEFAULT_SEPARATION_NANOS / 1e9;
+        if (has(Option.SHORT_SEPARATION))
+            return 10 * StrictMath.pow(12, random("separation").nextDouble());
+        // Every former writer is remembered for so long, so a night must outlast it.
+        return has(Option.QUIET_NIGHTS) ? 10 * 60 : StateSettings.DEFAULT_SEPARATION_NANOS / 1e9;
     }
 
     /** Returns the members' {@link Grapevine.Builder#topicBufferBytes}. */

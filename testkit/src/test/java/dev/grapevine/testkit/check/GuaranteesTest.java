@@ -58,6 +58,21 @@ class GuaranteesTest {
     }
 
     @Test
+    void aWriteMayWaitBehindItsOwnThrottledBurstWhileANodeJoins() {
+        new Checker()
+                .replay("seed=5658663 members=4 ledger slow-replication bursts crash-on-event(0,22.993,1)")
+                .assertPassed();
+    }
+
+    @Test
+    void aMemberThatJoinsOnlyMillisecondsBeforeAVoterCrashesHasNoVote() {
+        new Checker()
+                .replay(
+                        "seed=5700681 members=3 rings staggered-start new-addresses database-seeds plain-listing long-cold-start three-voters one-ring encryption-key light-load seeds-outage(0,3.096,1) crash-on-event(1.837,2.162,2)")
+                .assertPassed();
+    }
+
+    @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
                 .replay(
