@@ -55,7 +55,12 @@ class WriteWindowTest {
     }
 
     private final ReplicaContext writer = new ReplicaContext(
-            "a", 1, StateCluster.settings(INTERVAL), new SplittableRandom(1), Stores.empty(), event -> {});
+            "a",
+            1,
+            StateCluster.settings(INTERVAL, StateSettings.UNLIMITED),
+            new SplittableRandom(1),
+            Stores.empty(),
+            event -> {});
     private final Followers followers = new Followers(writer, new Outbox(writer, effect -> {}));
     private final List<Follower> all = new ArrayList<>();
     private long written;
@@ -128,7 +133,7 @@ class WriteWindowTest {
 
     @Test
     void underABandwidthLimitOneQuickAckDoesNotOpenTheWindow() {
-        WriteWindow window = new WriteWindow(new StateSettings(INTERVAL, writer.settings.heartbeatNanos(), 64 << 10));
+        WriteWindow window = new WriteWindow(StateCluster.settings(INTERVAL, 64 << 10));
         window.onPull(false, 0);
         window.onPull(true, MILLI);
         window.onAck(8_000, MILLI);
