@@ -147,14 +147,10 @@ final class Checkpoints {
         return entries.get(key);
     }
 
-    /**
-     * Returns whether a checkpoint that came before a delete lists it. A timestamp may be ahead of all clocks, so it does not
-     * tell which to search. For an expiry, those are the ones after its deadline, which are usually none.
-     */
+    /** Returns whether a checkpoint that came before a delete lists it. Clocks may be wrong, so they do not tell which to search. */
     boolean lists(long hash, Sibling delete) {
         if (delete.timestamp() > newestDelete) return false;
         for (Checkpoint checkpoint : entries.descendingMap().values()) {
-            if (delete.hasDeadline() && checkpoint.wallMillis() < delete.deadlineMillis()) break;
             PackedDeletes listed = checkpoint.deletes();
             if (listed.newest() >= delete.timestamp() && listed.timestampOf(hash) >= delete.timestamp()) return true;
         }

@@ -7,20 +7,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CheckpointerTest {
     private static final long SEPARATION_NANOS = 30 * StateCluster.SECOND;
 
     /** Otherwise one replica keeps the delete after the others have forgotten it, and it hides their next write. */
-    @Test
-    void aDeleteFromAClockThatWasAheadIsFoundInACheckpointThatArrivedBeforeIt() {
+    @ParameterizedTest
+    @ValueSource(longs = {0, 60_000})
+    void aDeleteOrExpiryIsFoundInACheckpointThatArrivedBeforeItWhateverTheClocksSay(long ttlMillis) {
         ThreeReplicas replicas = new ThreeReplicas(Limits.DEFAULT, SEPARATION_NANOS);
         StateStore store = replicas.store(0);
         StateKey key = StateKey.shared(Namespaces.lwwMap("x"), "k");
         replicas.net.run(StateCluster.SECOND);
-        Origin origin = replicas.write(0, new StateCommand.Write(key, new byte[1], null, true, 0))
+        Origin origin = replicas.write(0, new StateCommand.Write(key, new byte[1], null, true, ttlMillis))
                 .origin();
-        Sibling delete = store.entryOf(key).latest(); // only its timestamp matters
+        Sibling delete = store.entryOf(key).latest(); // only its times matter
         long earlierMillis = HybridClock.millisOf(delete.timestamp()) - 1_000;
         PackedDeletes deletes = PackedDeletes.of(new TreeMap<>(Map.of(key.hash(), delete.timestamp())));
         VersionVector none = VersionVector.EMPTY;
