@@ -66,7 +66,7 @@ final class ColdStarts {
         for (Instance arrival : history.instances()) {
             if (arrival.startedAt() < from || !(lastUser(history, arrival) instanceof Instance later)) continue;
             for (Instance first : history.instances().subList(later.id() + 1, arrival.id()))
-                if (first.startedAt() > later.endedAt()
+                if (first.startedAt() > later.stoppedAt()
                         && lastUser(history, first) instanceof Instance older
                         && history.events(Lifecycle.Ready.class).stream()
                                 .anyMatch(ready -> ready.at() > older.endedAt()

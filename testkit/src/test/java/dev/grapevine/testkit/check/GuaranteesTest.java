@@ -73,6 +73,14 @@ class GuaranteesTest {
     }
 
     @Test
+    void anOldDiskThatStartsWhileTheNextInstallationStillDrainsGivesWayToIt() {
+        new Checker()
+                .replay(
+                        "seed=6023914 members=3 ledger disks settle(0,0,0) reinstall(4.363,1,2) partition-on-event(0.003,5.627,3) partition-on-event(0.603,3.09,4) reinstall(4.272,1,5) partition-on-event(4.863,4,6)")
+                .assertPassed();
+    }
+
+    @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
                 .replay(
