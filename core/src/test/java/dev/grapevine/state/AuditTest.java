@@ -42,7 +42,7 @@ class AuditTest {
     }
 
     private static StateCluster withValue(int size) {
-        StateCluster cluster = new StateCluster(size, StateCluster.settings(SECOND / 5), 1);
+        StateCluster cluster = new StateCluster(size, StateCluster.settings(SECOND / 5, StateSettings.UNLIMITED), 1);
         cluster.checkInvariants = false;
         cluster.put(0, KEY, bytes("paid"));
         cluster.runFor(2 * SECOND);
