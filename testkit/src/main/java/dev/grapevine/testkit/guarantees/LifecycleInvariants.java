@@ -258,7 +258,7 @@ final class LifecycleInvariants {
                 if (published.instance() == leaver && published.fact().topic().equals(TopicWorkload.RELIABLE))
                     if (handedOver.contains(published.fact().message())
                             || !(TopicInvariants.excusesEviction(history, checks)
-                                    || TopicInvariants.wasDroppedAsOld(history, published)))
+                                    || TopicInvariants.hasExpired(history, published)))
                         check.accept(published.fact().message(), published.at());
         }
     }

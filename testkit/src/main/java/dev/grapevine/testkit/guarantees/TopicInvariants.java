@@ -166,17 +166,17 @@ final class TopicInvariants {
         return Excuse.EVICTED.applies(checks, bytes > history.setup().topicBufferBytes());
     }
 
-    /** Returns whether a publisher has dropped a message after a jump of its clock, and has reported a loss. */
-    static boolean wasDroppedAsOld(History history, Event<TopicWorkload.Published> published) {
-        return history.events(Lifecycle.ClockJumped.class).stream()
-                .filter(jump -> jump.instance().pod().machine()
-                        == published.instance().pod().machine())
-                .filter(jump -> jump.at() >= published.at()
-                        && jump.fact().toMillis() > jump.fact().fromMillis())
-                .anyMatch(jump -> history.events(TopicWorkload.Lost.class).stream()
-                        .anyMatch(loss -> loss.instance() == published.instance()
-                                && loss.fact().topic().equals(published.fact().topic())
-                                && loss.at() >= jump.at()));
+    /** Returns whether a message has expired by its publisher's wall clock, because that jumped forward. */
+    static boolean hasExpired(History history, Event<TopicWorkload.Published> published) {
+        long agedMillis = 0;
+        for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class)) {
+            if (jump.instance() != published.instance() || jump.at() < published.at()) continue;
+            agedMillis = Math.max(
+                    0, agedMillis + jump.fact().toMillis() - jump.fact().fromMillis());
+            double ageSeconds = agedMillis / 1e3 + published.instance().endedAt() - published.at();
+            if (ageSeconds >= TopicWorkload.retention(history.setup()).toSeconds()) return true;
+        }
+        return false;
     }
 
     /** A forward jump of a wall clock looks like a suspend, so its node takes its messages to be that much older. */

@@ -81,6 +81,14 @@ class GuaranteesTest {
     }
 
     @Test
+    void aLoneMemberNeedNotHandOverAMessageThatHasExpiredByItsClock() {
+        new Checker()
+                .replay(
+                        "seed=6102254 members=2 topics database-seeds hanging-code(0,1,1) hanging-code(0.002,0.057,2) rollout(0.071,1.815,3) clock-jump(1.168,0.036,4)")
+                .assertPassed();
+    }
+
+    @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
                 .replay(
