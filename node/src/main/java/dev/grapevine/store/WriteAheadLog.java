@@ -33,7 +33,7 @@ import org.slf4j.helpers.NOPLogger;
  * sectors. Thread-safe; the directory is locked exclusively.
  */
 public final class WriteAheadLog implements AutoCloseable {
-    /** How long a write may take before the disk counts as failing. */
+    /** How long a write may take, including its wait for the one before, until the disk counts as failing. */
     public static final Duration STALL = Duration.ofSeconds(20);
 
     private static final Logger LOG = LoggerFactory.getLogger(WriteAheadLog.class);
@@ -78,6 +78,7 @@ public final class WriteAheadLog implements AutoCloseable {
         boolean isLast;
         boolean isFsyncDue;
         boolean hasFailed;
+        long queuedNanos = Long.MAX_VALUE; // of its first change or flush
         long writtenNanos;
 
         boolean isEmpty() {
@@ -253,8 +254,13 @@ public final class WriteAheadLog implements AutoCloseable {
         synchronized (this) {
             if (closed) return;
             for (StorageRecord record : changes) pending.changes.put(new StoreKey(record.key()), record.value());
+            if (!changes.isEmpty()) noteQueued();
             writer.wake();
         }
+    }
+
+    private void noteQueued() {
+        if (pending.queuedNanos == Long.MAX_VALUE) pending.queuedNanos = nowNanos();
     }
 
     /** Returns whether the owner should call {@link #offerSnapshot}, because a compaction is due. */
@@ -281,6 +287,7 @@ public final class WriteAheadLog implements AutoCloseable {
         if (closed) return CompletableFuture.failedFuture(new IOException(location + " is closed"));
         CompletableFuture<Void> flush = new CompletableFuture<>();
         pending.flushes.add(flush);
+        noteQueued();
         writer.wake();
         return flush;
     }
@@ -300,7 +307,8 @@ public final class WriteAheadLog implements AutoCloseable {
      * @param atRisk what a crash would lose
      */
     public List<Reason> reasons(Path directory, String atRisk) {
-        Object problem = writingSinceNanos < nowNanos() - STALL.toNanos() ? "the disk does not respond" : failure;
+        Object problem =
+                writingSinceNanos < nowNanos() - STALL.toNanos() ? "the disk is too slow or does not respond" : failure;
         if (problem == null) return List.of();
         String message = "cannot write to " + directory + " (" + problem + "), so a crash would lose " + atRisk
                 + ": free space or repair the volume";
@@ -462,8 +470,8 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** Hands the pending batch to the operating system. {@link #finish} must follow. */
     private Batch write() {
-        writingSinceNanos = nowNanos();
         Batch next = take();
+        writingSinceNanos = Math.min(next.queuedNanos, nowNanos());
         pendingFlushes.addAll(next.flushes);
         try {
             if (nowNanos() - nextCheckNanos >= 0) {
@@ -529,6 +537,7 @@ public final class WriteAheadLog implements AutoCloseable {
         if (!pending.changes.isEmpty()) return;
         pendingFlushes.addAll(pending.flushes);
         pending.flushes.clear();
+        pending.queuedNanos = Long.MAX_VALUE;
     }
 
     /** Waits for a notification. Returns false once {@code untilNanos} has passed. */

@@ -153,6 +153,22 @@ class SimulatedDisksTest {
     }
 
     @Test
+    void healthCountsTheTimeForWhichAWriteWaitsBehindAnEarlierFsync() {
+        try (SimulatedCluster cluster = cluster(1)) {
+            cluster.runFor(ofSeconds(5));
+            cluster.slowDisk(0, ofSeconds(18));
+            map(cluster.node(0)).put("first", "v").join();
+            flush(cluster);
+            cluster.runFor(ofSeconds(2));
+            map(cluster.node(0)).put("second", "v").join();
+            CompletableFuture<Void> flushed = flush(cluster);
+            cluster.runFor(ofSeconds(25));
+            assertThat(flushed).isNotDone();
+            assertThat(health(cluster)).contains(Kind.DISK_FAILING);
+        }
+    }
+
+    @Test
     void closingWritesWhatASlowDiskHasHeldUp() {
         try (SimulatedCluster cluster = cluster(1)) {
             cluster.slowDisk(0, ofMinutes(10));
