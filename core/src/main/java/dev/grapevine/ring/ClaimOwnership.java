@@ -136,7 +136,9 @@ final class ClaimOwnership implements OwnershipStrategy {
             untried.addAll(claims.keySet()); // no event announces a mere change of incarnation
         }
         if (goal.weight() != weight) {
+            boolean vouchesForItself = isEstablished && weight != ABSENT; // as it would for a newcomer's member list
             if (goal.weight() > weight) startClaim(context);
+            if (vouchesForItself) settledNanos = 0;
             weight = goal.weight();
             needsUpdate = true;
         }

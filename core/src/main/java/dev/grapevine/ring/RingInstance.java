@@ -101,6 +101,7 @@ final class RingInstance {
     @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
     void advance(RingContext context, Consumer<Event> events) {
         boolean wasSuppressed = isSuppressed;
+        if (wasSuppressed && context.nowNanos() >= nextReadNanos()) read(context); // the others may no longer suffice
         isSuppressed = damping.isSuppressed(ownership, members, context);
         isUnsteady = damping.isUnsteady(context.nowNanos());
         if (self != context.node().self() || isSuppressed != wasSuppressed) {

@@ -9,6 +9,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
 import dev.grapevine.RpcMethod;
+import dev.grapevine.membership.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,6 +133,31 @@ class PausingMemberTest {
         cluster.node(1).close();
         cluster.node(2).close();
         pause(2, 2_000, 0);
+        assertThat(keysOf(0)).isEqualTo(KEYS);
+    }
+
+    /** No other member is left to vouch for its member list. The limit is that of the guarantee leave-handoff. */
+    @ParameterizedTest(name = "graceful: {0}")
+    @CsvSource({"true", "false"})
+    void aMemberThatHasGivenUpItsKeysTakesOverAtOnceFromTheLastOther(boolean isGraceful) {
+        start(RingOptions.DEFAULT, START_UP);
+        cluster.node(2).close();
+        pause(3, 2_000, 0);
+        cluster.runFor(ofSeconds(15));
+        assertThat(keysOf(0)).isEmpty();
+
+        if (isGraceful) cluster.node(1).leave();
+        else {
+            cluster.crash(1);
+            cluster.eventually(
+                    "the failure",
+                    ofSeconds(20),
+                    () -> cluster.node(0).members().stream()
+                                    .filter(Member::isLive)
+                                    .count()
+                            == 1);
+        }
+        cluster.runFor(ofMillis(500));
         assertThat(keysOf(0)).isEqualTo(KEYS);
     }
 }
