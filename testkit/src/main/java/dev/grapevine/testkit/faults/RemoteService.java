@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.faults;
 
+import dev.grapevine.testkit.history.Disturbance.Cause;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -53,10 +54,10 @@ final class RemoteService {
                 return slowly(isWrite ? trouble.writeSeconds : trouble.readSeconds, operation);
             }
             case REFUSES -> {}
-            case LOSES_REPLIES -> applyUnseen(0, operation);
+            case LOSES_REPLIES -> applyUnseen(operation);
             case HANGS -> cluster.sleep(HANG_SECONDS);
             case APPLIES_LATE -> {
-                applyUnseen(random.nextDouble(HANG_SECONDS), operation);
+                cluster.after(random.nextDouble(HANG_SECONDS), () -> applyLate(operation));
                 cluster.sleep(HANG_SECONDS);
             }
         }
@@ -64,8 +65,14 @@ final class RemoteService {
     }
 
     @SuppressWarnings("ReturnValueIgnored") // the reply is lost
-    private void applyUnseen(double delay, Supplier<?> operation) {
-        cluster.after(delay, operation::get);
+    private void applyUnseen(Supplier<?> operation) {
+        cluster.after(0, operation::get);
+    }
+
+    /** The fault lasts until then: a compare-and-set that succeeds looks like a sign of life of its writer, who may be dead. */
+    private void applyLate(Supplier<?> operation) {
+        if (operation.get() instanceof Boolean isWritten && isWritten)
+            cluster.begin(Cause.ARBITER_OUTAGE, Topology.all(), "a delayed write reaches the arbiter", 0);
     }
 
     private <T> T slowly(double seconds, Supplier<T> operation) {
