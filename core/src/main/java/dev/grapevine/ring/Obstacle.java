@@ -21,6 +21,7 @@ sealed interface Obstacle {
                 "waiting for a lease: the voters need the arbiter to admit or drop a member, and after their grace period"),
         RUNS_ELSEWHERE("no quorum: according to the arbiter, it runs on members that this node cannot reach"),
         GRACE_PERIOD("no quorum: waiting for the grace period of its last members to pass, and then taking over"),
+        FIRST_READ("no quorum: waiting for the arbiter's first answer"),
         NO_RECORD(
                 "no quorum: the arbiter has no record of it, so it starts unless somebody writes one within a lease time"),
         NO_ARBITER("this node stays out, because the ring uses an arbiter and this node has none"),

@@ -263,6 +263,7 @@ final class StoreRegister {
         if (!client.isCurrent() && client.failure() instanceof String failure)
             return new Obstacle.ArbiterFails(failure);
         if (nowNanos >= expiryNanos()) return null;
+        if (client.endedNanos() < 0) return Obstacle.Plain.FIRST_READ;
         if (client.record().epoch() == 0) return Obstacle.Plain.NO_RECORD;
         boolean isLive =
                 client.hasSeenWrites(id()) && client.endedNanos() - client.firstSeenNanos() < 2 * MAX_HEARTBEAT_NANOS;

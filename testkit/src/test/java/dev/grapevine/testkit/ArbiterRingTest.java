@@ -61,6 +61,17 @@ class ArbiterRingTest extends RingWithArbiter {
         assertOwnedWithin(0);
     }
 
+    @Test
+    void aMemberThatHasNotReadTheArbiterYetDoesNotSayThatItIsEmpty() {
+        options = RingOptions.exclusive();
+        start(1, 1);
+        readTime = Duration.ofSeconds(8);
+        cluster.crash(0);
+        cluster.start(0);
+        run(4);
+        assertThat(rings.on(cluster.node(0)).unavailableReason().orElseThrow()).contains("the arbiter's first answer");
+    }
+
     /** It takes half a minute to declare three nodes failed when none answers. */
     @Test
     void aSurvivorThatHasGivenUpItsKeysForFlappingTakesAllWhenTheOthersAreEvicted() {
