@@ -89,6 +89,14 @@ class GuaranteesTest {
     }
 
     @Test
+    void aDelayedWriteOfADeadLeaderStartsTheGracePeriodAnew() {
+        new Checker()
+                .replay(
+                        "seed=27 members=2 rings arbiter one-ring light-load settle(0,0,0) arbiter-outage(0,1.5,2) full-stop(2,0.1,3)")
+                .assertPassed();
+    }
+
+    @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
                 .replay(
