@@ -241,7 +241,7 @@ public interface Grapevine extends AutoCloseable {
      * Leaves the cluster gracefully: hands off this node's ring keys, waits up to {@link Builder#drainTimeout} until
      * other members hold the writes, reliable topic messages and rumors that it has acknowledged, and announces the
      * leave. From the drain on, new ones are rejected. Within the same timeout it answers the RPC requests that are under
-     * way. The node sends nothing afterwards, but still needs {@link #close}.
+     * way. Afterwards the node sends nothing, and its own requests that are still under way fail. It still needs {@link #close}.
      * Idempotent, also after {@code close}. The hand-off waits for ring listeners and {@link RpcMethod#requestOwner} handlers,
      * so these must not wait for the future.
      *

@@ -53,7 +53,9 @@ import dev.grapevine.transport.engine.TypedMessage;
 import dev.grapevine.wire.Encodable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -75,6 +77,7 @@ public final class NodeMachine implements Machine {
 
     private static final long MIN_KNOWN_PEERS_INTERVAL_NANOS = 1_000_000_000L; // the interval doubles each time
     private static final long MAX_KNOWN_PEERS_INTERVAL_NANOS = 64_000_000_000L;
+    private static final String HAS_LEFT = "the node has left the cluster";
     private static final int MAX_KNOWN_PEERS = 256;
     private static final long SNAPSHOT_NANOS_PER_MEMBER =
             500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
@@ -97,6 +100,7 @@ public final class NodeMachine implements Machine {
     private long knownPeersDueNanos; // next check for changed peer addresses; 0 at the start
     private long joinDueNanos = Long.MAX_VALUE; // pending joins complete at this time even if no seed has responded
     private final List<Long> pendingJoins = new ArrayList<>(); // ids of pending join commands
+    private final Set<Long> openCommands = new LinkedHashSet<>(); // neither completed nor rejected yet
     private long leaveCommandId = -1;
     private boolean stopped;
 
@@ -159,7 +163,7 @@ public final class NodeMachine implements Machine {
     public void handle(Input input, long nowNanos, Effects effects) {
         if (stopped) {
             if (input instanceof Input.CommandReceived onCommand)
-                effects.add(new Effect.Reject(onCommand.id(), RejectionReason.CLOSED, "the node has left the cluster"));
+                effects.add(new Effect.Reject(onCommand.id(), RejectionReason.CLOSED, HAS_LEFT));
             return;
         }
         transport.begin(nowNanos, effects, membership.self(), membership.liveMembers());
@@ -232,7 +236,7 @@ public final class NodeMachine implements Machine {
     }
 
     private void handleCommand(long id, Command command) {
-
+        openCommands.add(id);
         try {
             Member conflicting = membership.conflictingMember();
             if (conflicting != null && needsCluster(command))
@@ -245,7 +249,7 @@ public final class NodeMachine implements Machine {
             if (protocols.onCommand(id, command, context)) return;
             switch (command) {
                 case MemberCommand memberCommand -> onCommand(id, memberCommand);
-                case CheckPath check -> transport.checkPath(id, check);
+                case CheckPath check -> transport.checkPath(check, path -> context.complete(id, path));
                 case TlsCommand tls -> {
                     transport.onCommand(tls);
                     context.complete(id, NodeCommand.Done.DONE);
@@ -512,6 +516,8 @@ public final class NodeMachine implements Machine {
             case Membership.Effect.LeaveDone() -> {
                 transport.close();
                 if (leaveCommandId >= 0) context.complete(leaveCommandId, NodeCommand.Done.DONE);
+                // No tick will come to time them out.
+                for (long id : List.copyOf(openCommands)) context.reject(id, RejectionReason.CLOSED, HAS_LEFT);
                 stopped = true;
             }
         }
@@ -721,11 +727,13 @@ public final class NodeMachine implements Machine {
 
         @Override
         public void complete(long id, Object result) {
+            openCommands.remove(id);
             effects.add(new Effect.Complete(id, result));
         }
 
         @Override
         public void reject(long id, RejectionReason reason, String message) {
+            openCommands.remove(id);
             effects.add(new Effect.Reject(id, reason, message));
         }
     }

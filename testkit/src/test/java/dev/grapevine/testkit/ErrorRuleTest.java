@@ -482,6 +482,21 @@ class ErrorRuleTest {
         assertThat(outcome(() -> toOwner)).isEqualTo("fails with ABORTED");
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void whatIsUnderWayWhenANodeHasLeftFailsWithoutWaitingForItsClose(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        Grapevine leaver = cluster.node(0);
+        Duration hour = Duration.ofHours(1);
+        cluster.pause(1);
+        CompletableFuture<?> request = method(leaver).request(cluster.node(1).name(), EMPTY);
+        CompletableFuture<?> sync = leaver.initialSync(hour);
+        leaver.leave().join();
+        cluster.runFor(Duration.ofMillis(1));
+        assertThat(request).isDone();
+        assertThat(sync).isDone();
+        assertThat(outcome(() -> request)).isEqualTo("fails with ABORTED");
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     void aConflictNamesBothOptions(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);

@@ -393,7 +393,12 @@ public final class Transport {
      * @throws CommandRejectedException if too many are running
      */
     public void checkPath(long id, CheckPath command) {
-        if (!checkPath(command.address(), path -> context.effects.add(new Effect.Complete(id, path))))
+        checkPath(command, path -> context.effects.add(new Effect.Complete(id, path)));
+    }
+
+    /** Like {@link #checkPath(long, CheckPath)}, for a host that completes the command itself. */
+    public void checkPath(CheckPath command, Consumer<PathStatus> callback) {
+        if (!checkPath(command.address(), callback))
             throw new CommandRejectedException(
                     RejectionReason.OVERLOADED, "too many path checks at once: the limit is " + Diagnoses.MAX_RUNNING);
     }
