@@ -38,7 +38,7 @@ public sealed interface MembershipEvent extends Event {
      */
     record Isolated(long silentNanos, int knownMembers, int unansweredProbes) implements MembershipEvent {}
 
-    /** A packet arrived again after {@link Isolated}. */
+    /** A packet arrived again after {@link Isolated}. The silence excludes the time in which the seed provider listed no other node. */
     record Rejoined(Address from, long silentNanos) implements MembershipEvent {}
 
     /** This node has learned from a peer that it was declared failed or was removed. */

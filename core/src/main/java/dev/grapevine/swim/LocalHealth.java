@@ -34,6 +34,8 @@ final class LocalHealth {
     private @Nullable Address lastSender;
     private int failedProbes; // since the last ack
     private boolean isolated;
+    private long aloneSinceNanos = Long.MAX_VALUE; // while the seed provider lists no other node
+    private long aloneNanos; // how much of the present isolation that has taken
     private long connectedSinceNanos;
     private long degradedNanos = Long.MIN_VALUE / 2;
     private long lastDelayNanos = Long.MIN_VALUE / 2;
@@ -55,13 +57,21 @@ final class LocalHealth {
     /** Records a packet from another node. Returns whether it ended an isolation. */
     boolean onPacket(Address from) {
         long silentNanos = context.nowNanos - lastReceivedNanos;
+        if (isolated) onListing(false);
         lastReceivedNanos = context.nowNanos;
         lastSender = from;
         if (!isolated) return false;
         isolated = false;
         connectedSinceNanos = context.nowNanos;
-        context.publish(new MembershipEvent.Rejoined(from, silentNanos));
+        context.publish(new MembershipEvent.Rejoined(from, silentNanos - aloneNanos));
+        aloneNanos = 0;
         return true;
+    }
+
+    /** Notes whether a listing of all running nodes has only this one. It misses nothing while that lasts. */
+    void onListing(boolean isAlone) {
+        if (isolated) aloneNanos += Math.max(0, context.nowNanos - Math.max(aloneSinceNanos, lastReceivedNanos));
+        aloneSinceNanos = isAlone ? context.nowNanos : Long.MAX_VALUE;
     }
 
     /** Returns where the last packet came from; null before the first. */

@@ -89,6 +89,7 @@ final class ProvidedSeeds {
         boolean isListed = runningAt.stream().anyMatch(this::isOwn);
         wasListed |= isListed;
         isDropped = wasListed && !isListed;
+        context.health.onListing(coversAll && isListed && runningAt.stream().allMatch(this::isOwn));
         if (isListed) listingListener.accept(runningAt, coversAll);
     }
 

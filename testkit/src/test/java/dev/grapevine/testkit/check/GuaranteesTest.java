@@ -97,6 +97,15 @@ class GuaranteesTest {
     }
 
     @Test
+    @Tag("slow")
+    void aSurvivorThatWasTheOnlyListedPodForLongHasMissedNoMessages() {
+        new Checker()
+                .replay(
+                        "seed=1 members=2 rpc new-addresses kubernetes arbiter light-load quiet-nights settle(0,0,0) crash(1,3000,2)")
+                .assertPassed();
+    }
+
+    @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
                 .replay(
