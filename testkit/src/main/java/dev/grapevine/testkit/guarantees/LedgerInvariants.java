@@ -241,7 +241,9 @@ final class LedgerInvariants {
                         && append.invokedAt() < start.from() + HandoffInvariants.JOIN_SECONDS - 1)
                     checks.require(
                             append.succeeded() && append.endedAt() - append.invokedAt() < 1
-                                    || Excuse.THROTTLED.applies(checks, isBehindOwnTransfer(history, append, start)),
+                                    || append.failure().isEmpty()
+                                            && Excuse.THROTTLED.applies(
+                                                    checks, isBehindOwnTransfer(history, append, start)),
                             append.invokedAt(),
                             append.operation().key(),
                             append::toString);
