@@ -66,6 +66,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private volatile boolean needsSnapshot;
     private volatile LongConsumer fsyncListener = nanos -> {};
     private volatile long writingSinceNanos = Long.MAX_VALUE;
+    private volatile boolean hasFallenBehind; // the last fsync came too late, and newer changes wait for the next
 
     /** The writer's next batch. */
     private static final class Batch {
@@ -302,18 +303,21 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Says why changes do not reach the disk: the last write has failed, or the present one has stalled.
+     * Says why changes do not reach the disk: the last write has failed, or writes have stalled and not caught up since.
      *
      * @param atRisk what a crash would lose
      */
     public List<Reason> reasons(Path directory, String atRisk) {
-        Object problem =
-                writingSinceNanos < nowNanos() - STALL.toNanos() ? "the disk is too slow or does not respond" : failure;
+        Object problem = hasFallenBehind || isStalled() ? "the disk is too slow or does not respond" : failure;
         if (problem == null) return List.of();
         String message = "cannot write to " + directory + " (" + problem + "), so a crash would lose " + atRisk
                 + ": free space or repair the volume";
         return List.of(new Reason(
                 Kind.DISK_FAILING, List.of(directory.toString()), Instant.EPOCH, message, "df -h " + directory));
+    }
+
+    private boolean isStalled() {
+        return writingSinceNanos < nowNanos() - STALL.toNanos();
     }
 
     // ---- writer thread ----
@@ -524,8 +528,9 @@ public final class WriteAheadLog implements AutoCloseable {
     /** Ends the work on a batch that is written. Returns whether the log is closed and finished. */
     private boolean finish(Batch next) {
         if (!next.hasFailed) fsyncAndCompact(next);
-        writingSinceNanos = Long.MAX_VALUE;
         synchronized (this) {
+            if (nextFsyncNanos == Long.MAX_VALUE) hasFallenBehind = isStalled() && !pending.changes.isEmpty();
+            writingSinceNanos = Long.MAX_VALUE;
             isCompacting = log.isCompacting();
             needsSnapshot = log.shouldCompact() && pending.snapshot == null;
         }

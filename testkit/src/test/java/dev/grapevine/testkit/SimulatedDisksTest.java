@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One node on a disk in memory, so that no peer can repair what it loses. */
 class SimulatedDisksTest {
@@ -165,6 +167,25 @@ class SimulatedDisksTest {
             cluster.runFor(ofSeconds(25));
             assertThat(flushed).isNotDone();
             assertThat(health(cluster)).contains(Kind.DISK_FAILING);
+        }
+    }
+
+    /** A reason that came and went with each fsync would take the node out of service and put it back by turns. */
+    @ParameterizedTest(name = "fsyncs of {0} s")
+    @ValueSource(ints = {12, 19, 30})
+    void aDiskThatCannotKeepUpIsReportedUntilItDoes(int fsyncSeconds) {
+        try (SimulatedCluster cluster = cluster(1)) {
+            cluster.runFor(ofSeconds(5));
+            Fault slow = cluster.slowDisk(0, ofSeconds(fsyncSeconds));
+            StringBuilder reports = new StringBuilder();
+            for (int second = 0; second < 200; second++) {
+                if (second == 140) slow.heal();
+                map(cluster.node(0)).put("key", "v" + second).join();
+                var unused = flush(cluster);
+                cluster.runFor(ofSeconds(1));
+                reports.append(health(cluster).contains(Kind.DISK_FAILING) ? 'F' : '.');
+            }
+            assertThat(reports).matches("\\.+F{100,}\\.+");
         }
     }
 
