@@ -304,6 +304,7 @@ final class Cluster implements AutoCloseable {
     }
 
     void kill(Instance victim, boolean losesPower) {
+        sample(victim); // or what it has come to report since the last sample dies with it
         begin(Cause.CRASH, victim, losesPower ? "loses power" : "is killed", 0);
         victim.record(new Lifecycle.Ended());
         if (losesPower) simulated.powerOff(index(victim));

@@ -269,18 +269,20 @@ final class ExpiryInvariants {
                     write.failure()
                                     .filter(failure -> failure.message().contains("quota"))
                                     .isEmpty()
-                            || unexpiredDuring(history, write) >= ExpiryWorkload.CACHE_CAPACITY,
+                            || isCacheFull(history, write.invokedAt(), write.endedAt()),
                     write.invokedAt(),
                     write.operation().key(),
                     write::toString);
     }
 
-    private static long unexpiredDuring(History history, Call<Cache> write) {
+    /** Returns whether the values that were unexpired at some time of a period fill the quota. */
+    static boolean isCacheFull(History history, double from, double to) {
         return history.calls(Cache.class).stream()
-                .filter(other -> other.succeeded()
-                        && other.invokedAt() <= write.endedAt()
-                        && other.endedAt() + ExpiryWorkload.CACHED_SECONDS >= write.invokedAt())
-                .count();
+                        .filter(write -> write.succeeded()
+                                && write.invokedAt() <= to
+                                && write.endedAt() + ExpiryWorkload.CACHED_SECONDS >= from)
+                        .count()
+                >= ExpiryWorkload.CACHE_CAPACITY;
     }
 
     /** Returns the completed writes by value. */

@@ -258,6 +258,7 @@ final class HealthInvariants {
                     .filter(kind -> kind != Kind.DEFINITIONS_DIFFER || !RateLimitWorkload.mayDiffer(history, at))
                     .filter(kind -> kind != Kind.JOB_FAILING || !isCostOfStop(alarms.fact()))
                     .filter(kind -> kind != Kind.ISOLATED || !isAloneWhileOneIsDown(history, instance, at))
+                    .filter(kind -> kind != Kind.COLLECTION_FULL || !ExpiryInvariants.isCacheFull(history, at, at))
                     // A few large values take longer than the limit for lagging at that rate, so the lag is real.
                     .filter(kind -> kind != Kind.STATE_LAGGING
                             || !history.setup().has(Option.SLOW_REPLICATION)

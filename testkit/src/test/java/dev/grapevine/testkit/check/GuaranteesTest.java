@@ -105,6 +105,26 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A node returns from a pause that outlasts the cluster's memory, and is killed 14 ms after it has set its state aside. */
+    @Test
+    void whatANodeReportsJustBeforeItIsKilledCounts() {
+        var report = new Checker()
+                .replay(
+                        "seed=6306845 members=4 sessions history-kibibytes=9 deletes-per-checkpoint=2 settle(0,0,0) pause(4.095,98.044,2) restart(98.058,0.002,4)");
+        report.assertPassed();
+        assertThat(report.excuses()).containsKey("set-aside");
+    }
+
+    /** Each of 27 nodes makes a last write as all are stopped, and 18 of those go to a map with room for 12. */
+    @Test
+    @Tag("nightly")
+    void aCollectionThatTheWorkloadHasFilledIsNoFalseAlarm() {
+        new Checker()
+                .replay(
+                        "seed=6304549 members=27 expiry jobs new-addresses kubernetes long-cold-start arbiter no-ring-size one-ring large-values settle(0,0,0) full-stop(4.325,3709.189,2)")
+                .assertPassed();
+    }
+
     @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
