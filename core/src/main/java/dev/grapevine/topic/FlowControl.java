@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * End-to-end flow control for reliable topics, with credit as in TCP's receive window. Each ack carries a limit: the
@@ -29,6 +28,8 @@ final class FlowControl {
     private static final long MIN_INITIAL_BYTES = 256 << 10;
     private static final long BUSY_BYTES =
             256 << 10; // a publisher that sends this much within the cut-off time is busy
+
+    private static final int HIGHEST_RANK = 3;
 
     private record Pause(String topic, long untilNanos) {}
 
@@ -94,15 +95,42 @@ final class FlowControl {
     }
 
     /**
-     * Returns a busy log whose first batch lies a window and a half before its last, so that every member has had it for a
-     * while; null if there is none. Logs of that size leave the others a quarter of the buffer.
+     * Returns the log that gives up its first batch while even the oldest one is young: that log or a busy one. Publishers that
+     * start together do not know their shares yet, so what is still awaited goes last. Otherwise a log gives way if it holds a
+     * window and a half, which leaves the others a quarter of the buffer.
      */
-    @Nullable
-    PublisherLog logAboveShare() {
+    PublisherLog logToEvict(PublisherLog oldest) {
         long shareBytes = windowBytes() * 3 / 2;
-        for (Long key : busyUntilNanos.sequencedKeySet().reversed())
-            if (context.logs.get(key) instanceof PublisherLog log && log.innerBytes() >= shareBytes) return log;
-        return null;
+        PublisherLog chosen = oldest;
+        int highest = evictionRank(oldest, shareBytes);
+        for (Long key : busyUntilNanos.sequencedKeySet().reversed()) {
+            if (highest == HIGHEST_RANK) break;
+            PublisherLog log = context.logs.get(key);
+            int rank = log == null || log.retained.isEmpty() ? 0 : evictionRank(log, shareBytes);
+            if (rank > highest) {
+                chosen = log;
+                highest = rank;
+            }
+        }
+        return chosen;
+    }
+
+    private static int evictionRank(PublisherLog log, long shareBytes) {
+        return (isFirstAwaited(log) ? 0 : 2) + (log.innerBytes() >= shareBytes ? 1 : 0);
+    }
+
+    /** Returns whether a log's first batch lies behind a gap here, or may be missing at a neighbor that is waited for. */
+    private static boolean isFirstAwaited(PublisherLog log) {
+        if (!log.isReliable()) return false;
+        PublisherLog.Retained first = log.retained.firstEntry().getValue();
+        long number = first.data.number();
+        if (number > log.completeUpTo()) return true;
+        for (PublisherLog.Link link : log.links())
+            if (counts(log, link)
+                    && link.window.limit() < Position.MAX_OFFSET
+                    && link.firstUnknown(number) == number
+                    && !first.isHeldBy(link.peer)) return true;
+        return false;
     }
 
     /** Handles a batch that was just published or received. */

@@ -82,9 +82,9 @@ final class MessageStore {
         while (consumeEarlyEviction(arrivals.element())) arrivals.remove();
         PublisherLog oldest = arrivals.element();
         long ageNanos = context.nowNanos - oldest.retained.firstEntry().getValue().receivedNanos;
-        PublisherLog busy = ageNanos < TopicProtocol.CUT_OFF_NANOS ? flow.logAboveShare() : null;
-        if (busy == null || busy == oldest) evict(arrivals.remove(), false);
-        else evictEarly(busy, false);
+        PublisherLog log = ageNanos < TopicProtocol.CUT_OFF_NANOS ? flow.logToEvict(oldest) : oldest;
+        if (log == oldest) evict(arrivals.remove(), false);
+        else evictEarly(log, false);
     }
 
     /** Evicts the log's first batch, after it has been delivered or reported as lost. */

@@ -277,6 +277,19 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 1, CUT_OFF);
     }
 
+    /** Each sends a window of its own before it hears of the others, which together is twice what a node retains. */
+    @GrapevineTest(nodes = 20, seeds = 1)
+    @Tag("slow")
+    void publishersThatStartTogetherLoseNothing(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, 4 * SMALL_HEAP);
+        cluster.runFor(Duration.ofSeconds(1));
+        for (int i = 0; i < 20; i++) {
+            cluster.simulation().bandwidth(cluster.host(i), 125_000_000);
+            new Publisher(cluster, i, 20, 50_000);
+        }
+        awaitAll(cluster, subscribers, 20 * 20, CUT_OFF);
+    }
+
     /** Up to three floods and a trickle, while one fault lasts for less than the cut-off time or a node crashes. */
     @GrapevineTest(nodes = 10, seeds = 1)
     @Tag("slow")
