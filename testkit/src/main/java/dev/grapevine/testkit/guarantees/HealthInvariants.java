@@ -257,7 +257,7 @@ final class HealthInvariants {
                             || DEFECTS.stream().noneMatch(history.setup()::has))
                     .filter(kind -> kind != Kind.DEFINITIONS_DIFFER || !RateLimitWorkload.mayDiffer(history, at))
                     .filter(kind -> kind != Kind.JOB_FAILING || !isCostOfStop(alarms.fact()))
-                    .filter(kind -> kind != Kind.ISOLATED || !isAloneWhileOneIsDown(history, instance, at))
+                    .filter(kind -> !isDueToPodsThatAreDown(history, instance, kind, at))
                     .filter(kind -> kind != Kind.COLLECTION_FULL || !ExpiryInvariants.isCacheFull(history, at, at))
                     // A few large values take longer than the limit for lagging at that rate, so the lag is real.
                     .filter(kind -> kind != Kind.STATE_LAGGING
@@ -287,15 +287,23 @@ final class HealthInvariants {
         }
     }
 
-    /** A pod that takes long to restart stays listed, so the last node cannot know that it is not cut off from that one. */
-    private static boolean isAloneWhileOneIsDown(History history, Instance node, double at) {
-        List<Instance> others =
-                history.instances().stream().filter(other -> other != node).toList();
-        if (others.stream().anyMatch(other -> other.readyAt() <= at && at < other.stoppedAt())) return false;
-        Map<String, Double> downSince = new HashMap<>();
-        for (Instance other : others) if (other.startedAt() <= at) downSince.put(other.name(), other.endedAt());
-        return others.stream()
-                .anyMatch(next -> next.startedAt() > at && downSince.getOrDefault(next.name(), at) < at - AFTERMATH);
+    /** A pod that takes long to restart stays listed, so the others cannot know that they are not cut off from it. */
+    private static boolean isDueToPodsThatAreDown(History history, Instance node, Kind kind, double at) {
+        if (kind != Kind.ISOLATED && kind != Kind.STATE_LAGGING && kind != Kind.QUORUM_LOST) return false;
+        Map<String, Instance> latest = new HashMap<>();
+        Set<String> restarted = new HashSet<>();
+        for (Instance process : history.instances())
+            if (process.startedAt() <= at) latest.put(process.name(), process);
+            else restarted.add(process.name());
+        List<Instance> down = latest.values().stream()
+                .filter(pod -> pod.endedAt() < at - AFTERMATH && restarted.contains(pod.name()))
+                .toList();
+        long peers = latest.values().stream()
+                .filter(other -> other != node && other.readyAt() <= at && at < other.stoppedAt())
+                .count();
+        long crashed =
+                down.stream().filter(pod -> pod.stoppedAt() == pod.endedAt()).count();
+        return kind == Kind.QUORUM_LOST ? crashed > peers : peers == 0 && !down.isEmpty();
     }
 
     /** A graceful stop cuts the long job's run short, and occurrences are skipped after a stop of all. */

@@ -18,6 +18,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The page of guarantees says what the checker checks, and a short search finds them kept. */
 class GuaranteesTest {
@@ -299,6 +301,20 @@ class GuaranteesTest {
         new Checker()
                 .replay("seed=5209011 members=3 kubernetes arbiter restart(1.834,87.781,2) churn(57.669,30.112,3)")
                 .assertPassed();
+    }
+
+    /** Two of five pods need two minutes to restart. A scale-in meanwhile leaves two of four nodes, or only one. */
+    @ParameterizedTest
+    @CsvSource({"8, QUORUM_LOST", "2, STATE_LAGGING"})
+    @Tag("slow")
+    void aScaleInMayLeaveAMinorityWhileListedPodsAreDown(int variant, String alarm) {
+        List<String> lines = new ArrayList<>();
+        String plan =
+                "seed=1 members=5 kubernetes arbiter settle(0,0,0) restart(1,120,%d) restart(1,120,%d) scale-in(95,1,%d)";
+        new Checker()
+                .replay(plan.formatted(variant, variant + 1, variant + 2), line -> lines.add(line.toString()))
+                .assertPassed();
+        assertThat(lines).anyMatch(line -> line.contains(alarm));
     }
 
     /** A burst of 1 MB at a cold start of 29 nodes under a bandwidth limit. Its writer, and then a relay, gathered followers. */
