@@ -308,7 +308,11 @@ final class LocalNode implements Grapevine {
     }
 
     private boolean isCurrent() {
-        return health.hasSynced() && health.health().isCurrent();
+        return health.hasSynced() && hasLoadedMaps() && health.health().isCurrent();
+    }
+
+    private boolean hasLoadedMaps() {
+        return storedMaps == null || storedMaps.isLoaded();
     }
 
     private CompletableFuture<List<String>> saveMaps() {
@@ -320,7 +324,7 @@ final class LocalNode implements Grapevine {
     }
 
     private boolean isReady(Set<NodeHealth.Kind> faults) {
-        return (storedMaps == null || storedMaps.isLoaded()) && readiness.isReady(faults);
+        return hasLoadedMaps() && readiness.isReady(faults);
     }
 
     /** Joins the seeds last, so that the application can register its handlers before peers know the node. */

@@ -7,6 +7,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.BackingStore;
@@ -15,9 +16,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
+import dev.grapevine.StateBackup;
 import dev.grapevine.WriteResult;
 import dev.grapevine.runtime.ExtensionHost;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -204,6 +207,24 @@ class BackingStoreTest {
         cutOff.remove(2);
         awaitReady();
         assertThat(flags(0).get("k")).hasValue("1");
+    }
+
+    @Test
+    void anExportFailsUntilTheMapsAreLoaded() {
+        flags(0).put("k", "1");
+        cluster.await(cluster.node(0).state().flush());
+        crashAll();
+        storeIsDown();
+        for (int node = 0; node < 3; node++) cluster.start(node);
+        cluster.runFor(ofSeconds(30));
+        StateBackup backup = cluster.node(0).state().backup();
+
+        assertThatThrownBy(() -> backup.exportTo(OutputStream.nullOutputStream()))
+                .hasMessageContaining("not current");
+
+        cutOff.clear();
+        awaitReady();
+        assertThatCode(() -> backup.exportTo(OutputStream.nullOutputStream())).doesNotThrowAnyException();
     }
 
     @Test

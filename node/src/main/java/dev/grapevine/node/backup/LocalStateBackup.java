@@ -49,7 +49,7 @@ public final class LocalStateBackup implements StateBackup {
         return keys;
     }
 
-    /** Returns whether the replica has been synced, and does not lag. */
+    /** Returns whether the replica has been synced and loaded, and does not lag. */
     public boolean isCurrent() {
         return isCurrent.getAsBoolean();
     }
