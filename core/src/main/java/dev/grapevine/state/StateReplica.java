@@ -557,6 +557,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         return horizon.hasForgotten() ? Math.clamp(epochMillis - horizon.wallMillis(), 0, millis) : millis;
     }
 
+    /** Returns whether this installation has forgotten any of its history, and so perhaps a delete. Thread-safe. */
+    public boolean hasForgotten() {
+        return store.checkpoints.horizon().hasForgotten();
+    }
+
     /** Returns whether {@link #maxSeparationMillis} is less than the setting for lack of memory. Thread-safe. */
     public boolean isHistoryShortened(long epochMillis) {
         return checkpointer.isShortOfMemory()

@@ -78,7 +78,8 @@ class BackingStoreTest {
         }
 
         @Override
-        public void remove(String clusterName, String map, Row row) {
+        public void remove(String clusterName, String map, Row row) throws Exception {
+            connect();
             rows.computeIfPresent(row.key(), (key, stored) -> stored.timestamp() == row.timestamp() ? null : stored);
         }
     }
@@ -225,6 +226,34 @@ class BackingStoreTest {
         cutOff.clear();
         awaitReady();
         assertThatCode(() -> backup.exportTo(OutputStream.nullOutputStream())).doesNotThrowAnyException();
+    }
+
+    @Test
+    void oldRowsAreLoadedAlthoughTheFirstToLoadThemHasCrashed() {
+        long nowMillis = ExtensionHost.of(cluster.node(0)).driver().epochMillis();
+        long timestamp = (nowMillis - ofDays(40).toMillis()) << 16;
+        crashAll();
+        rows.put("k", new BackingStore.Row("k", "1".getBytes(UTF_8), timestamp, 0));
+        rows.put("deleted", new BackingStore.Row("deleted", null, timestamp, 0));
+        storeIsDown();
+        for (int node = 0; node < 3; node++) cluster.start(node);
+        cluster.runFor(ofSeconds(5));
+
+        // The packets with the row are lost, but not the next, which say that the maps are reconciled.
+        latency = ofMillis(10);
+        cutOff.remove(0);
+        for (int step = 0; step < 5_000 && flags(0).get("k").isEmpty(); step++) {
+            Fault loss = cluster.partition(0);
+            cluster.runFor(ofMillis(2));
+            loss.heal();
+        }
+        LwwMap<String> turns = cluster.node(1).state().lwwMap("grapevine/backing-store", Codec.STRING);
+        cluster.runUntil(() -> !turns.keys().isEmpty(), ofSeconds(1));
+        cluster.crash(0);
+        cutOff.clear();
+
+        cluster.await(cluster.node(1).initialSync(ofMinutes(1)));
+        assertThat(flags(1).get("k")).hasValue("1");
     }
 
     @Test

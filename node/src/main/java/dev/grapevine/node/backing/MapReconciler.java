@@ -61,9 +61,11 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
         }
         own.forEach((key, latest) -> unsaved.add(key, UnsavedRows.rowOf(key, latest)));
         List<String> outdated = new ArrayList<>();
+        // After a cold start most rows are old, and the news that a peer has loaded them may overtake them.
+        long outdatedBefore = replica.machine().hasForgotten() ? reconciledTimestamp : 0;
         for (List<Row> batch : batches(unknown))
             for (Row row : withoutDeleted(namespace, batch)) {
-                if (millisOf(row) <= forgottenMillis && row.timestamp() < reconciledTimestamp) outdated.add(row.key());
+                if (millisOf(row) <= forgottenMillis && row.timestamp() < outdatedBefore) outdated.add(row.key());
                 else ahead.add(row);
             }
         return new Differences(ahead, outdated);
