@@ -134,6 +134,22 @@ class StateBackupTest {
     }
 
     @Test
+    void whatTheApplicationWritesDuringAnImportIsKept() throws IOException {
+        Stream<String> bulk = IntStream.range(0, 100).mapToObj(i -> "lww-map bulk k" + i + " " + "v".repeat(100_000));
+        String text = file(Stream.concat(bulk, Stream.of("counter c 10", "lww-map m k old"))
+                .toArray(String[]::new));
+        var imported = state(0).backup().importFrom(new ByteArrayInputStream(text.getBytes(UTF_8)), Existing.KEEP);
+        cluster.runUntil(() -> state(1).status().usedBytes("bulk") > 0, ofSeconds(5));
+
+        state(1).counter("c").add(1);
+        state(1).lwwMap("m", Codec.STRING).put("k", "new");
+        Imported outcome = cluster.await(imported);
+
+        assertThat(export(1, "c", "m")).isEqualTo(file("counter c 1", "lww-map m k new"));
+        assertThat(outcome).isEqualTo(new Imported(100, 0, 2, 0, 0));
+    }
+
+    @Test
     void aMemberThatHasJustStartedDoesNotCountTwice() throws IOException {
         importText(0, file("counter c 10"), Existing.OVERWRITE);
         cluster.restart(1);

@@ -32,6 +32,7 @@ public final class ImportPlan {
     final Set<StateKey> keptCounters = new HashSet<>();
     final long importsBefore;
     final Consumer<ImportPlan> onReplicated;
+    private final StateBackup.Existing existing;
     private final SortedSet<StateKey> collections = new TreeSet<>();
     private long added;
     private long overwritten;
@@ -46,6 +47,7 @@ public final class ImportPlan {
             Replica replica,
             long importsBefore,
             Consumer<ImportPlan> onReplicated) {
+        this.existing = existing;
         this.importsBefore = importsBefore;
         this.onReplicated = onReplicated;
         StateStore store = replica.store();
@@ -56,10 +58,8 @@ public final class ImportPlan {
             Item current = Item.read(store, item.key());
             if (item.contents().isEmpty()) expired++;
             else if (isSame(item, current)) unchanged++;
-            else if (!current.contents().isEmpty() && existing == StateBackup.Existing.KEEP) {
-                kept++;
-                if (Namespaces.isCounter(item.key().namespace())) keptCounters.add(Item.collectionOf(item.key()));
-            } else {
+            else if (!current.contents().isEmpty() && existing == StateBackup.Existing.KEEP) keep(item);
+            else {
                 check(item, updates(item, store, nowMillis), forecast);
                 items.add(item);
                 collections.add(Item.collectionOf(item.key()));
@@ -67,6 +67,20 @@ public final class ImportPlan {
                 else overwritten++;
             }
         }
+    }
+
+    private void keep(Item item) {
+        kept++;
+        if (Namespaces.isCounter(item.key().namespace())) keptCounters.add(Item.collectionOf(item.key()));
+    }
+
+    /** Returns the updates for a planned item whose turn has come. The application may have written its key since. */
+    List<StateCommand.Update> take(Item item, StateStore store, long nowMillis) {
+        if (existing == StateBackup.Existing.OVERWRITE
+                || Item.read(store, item.key()).contents().isEmpty()) return updates(item, store, nowMillis);
+        added--;
+        keep(item);
+        return List.of();
     }
 
     private static void check(Item item, List<StateCommand.Update> updates, QuotaForecast forecast) {
@@ -112,7 +126,7 @@ public final class ImportPlan {
     }
 
     /** Returns the updates that make a store have this item now. */
-    static List<StateCommand.Update> updates(Item given, StateStore store, long nowMillis) {
+    private static List<StateCommand.Update> updates(Item given, StateStore store, long nowMillis) {
         Item item = given.withoutExpired(nowMillis);
         CollectionType type = Item.typeOf(item.key());
         if (type == CollectionType.COUNTER) return counterUpdates(item, Item.read(store, item.key()), nowMillis);

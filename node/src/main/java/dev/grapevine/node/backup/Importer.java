@@ -44,7 +44,7 @@ final class Importer {
                     RejectionReason.CONFLICT,
                     "another import has run on " + replica.owner() + " meanwhile: try again"));
         CompletableFuture<Boolean> written = driver.promise();
-        writeNext(plan.items.iterator(), written);
+        writeNext(plan, plan.items.iterator(), written);
         var wait = new StateCommand.AwaitReplication(
                 CollectionType.SET.collection("any shared key"), 0, 0, -1, Waits.toNanos(timeout));
         return written.whenComplete((done, error) -> end())
@@ -68,13 +68,13 @@ final class Importer {
     }
 
     /** Each batch waits for the one before, so that the application's writes still fit the queue. */
-    private void writeNext(Iterator<Item> items, CompletableFuture<Boolean> written) {
+    private void writeNext(ImportPlan plan, Iterator<Item> items, CompletableFuture<Boolean> written) {
         Driver driver = replica.driver();
         List<StateCommand.Update> updates = new ArrayList<>();
         List<Item> sources = new ArrayList<>();
         for (long bytes = 0; bytes < BATCH_BYTES && items.hasNext(); ) {
             Item item = items.next();
-            for (StateCommand.Update update : ImportPlan.updates(item, replica.store(), driver.epochMillis())) {
+            for (StateCommand.Update update : plan.take(item, replica.store(), driver.epochMillis())) {
                 updates.add(update);
                 sources.add(item);
                 bytes += update.queuedBytes();
@@ -88,7 +88,7 @@ final class Importer {
                 .thenAcceptAsync(
                         result -> {
                             throwIfRejected(((WriteOutcome.All) result).outcomes(), sources);
-                            writeNext(items, written);
+                            writeNext(plan, items, written);
                         },
                         driver.executor())
                 .whenComplete((done, error) -> {
