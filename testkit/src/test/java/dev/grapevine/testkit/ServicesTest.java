@@ -163,6 +163,29 @@ class ServicesTest {
         }
     }
 
+    @Test
+    void aProcessThatGetsANewGenerationHasNotRestarted() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.settings(number -> Grapevine.builder("shop-" + number).maxSeparation(Duration.ofSeconds(60)));
+            cluster.awaitJoined();
+            Grapevine node = cluster.node(2);
+            node.services().registerUntilRestart(Service.named("web"));
+            cluster.await(cluster.await(node.state().counter("visits").add(1)).replicatedToAll());
+            long generation = node.member("shop-2").orElseThrow().generation();
+
+            var partition = cluster.partition(2);
+            cluster.runFor(Duration.ofMinutes(3));
+            partition.heal();
+            cluster.runFor(Duration.ofMinutes(1));
+
+            assertThat(node.member("shop-2").orElseThrow().generation()).isGreaterThan(generation);
+            assertThat(healthy(cluster.node(0), "web")).containsExactly("shop-2:0");
+            cluster.restart(2);
+            cluster.runFor(Duration.ofSeconds(2));
+            assertThat(healthy(cluster.node(0), "web")).isEmpty();
+        }
+    }
+
     /** Node state belongs to the member and survives a restart; services belong to the process. */
     @Test
     void aRestoredServiceIsRemovedUnlessRegisteredAgain(@TempDir Path directory) {

@@ -16,6 +16,7 @@ import dev.grapevine.Subscription;
 import dev.grapevine.WriteResult;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.MembershipEvent.SelfChanged;
 import dev.grapevine.node.health.HealthMonitor;
 import dev.grapevine.node.listeners.Coalescing;
 import dev.grapevine.node.listeners.ListenerRegistry;
@@ -110,6 +111,8 @@ public final class LocalServiceRegistry implements ServiceRegistry {
                 change -> !change.key().isShared() && change.key().name().equals(NODE_CHECKS) && hasNewValue(change),
                 change -> nodeChecksChanged(change.key().owner()));
         listeners.addCoalescing(Coalescing.MEMBERS, change -> true, this::memberChanged);
+        listeners.addCoalescing(
+                Coalescing.newest(SelfChanged.class, SelfChanged::getClass), change -> true, this::selfChanged);
         for (Member member : memberList.all()) refreshAll(member.name());
         reaper.registerHandler();
         meters.add(this::addMetrics);
@@ -306,6 +309,16 @@ public final class LocalServiceRegistry implements ServiceRegistry {
         String name = change.member().name();
         if (reaper.onMemberChanged(change) && hasExpiringServices) refreshAll(name);
         notifyServicesOf(name);
+    }
+
+    /** A process can get a new generation without a restart, and still vouches for its services. */
+    private void selfChanged(SelfChanged change) {
+        Member self = change.self();
+        synchronized (registered) {
+            for (Service own : new TreeMap<>(registered).values())
+                if (ServiceCodec.generation(textOf(self.name(), own.id())) < self.generation())
+                    register(own, text -> ServiceCodec.withGeneration(text, self.generation()));
+        }
     }
 
     private void nodeChecksChanged(String owner) {
