@@ -6,7 +6,6 @@ import dev.grapevine.RejectedException;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.engine.GroupMachine;
-import dev.grapevine.coordination.engine.LockClient;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.runtime.ExtensionHost;
@@ -15,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * Scheduled jobs, locks, leader election and rate limits for a <em>group</em>: the members that open the same name, usually the
@@ -28,12 +26,13 @@ import java.util.function.Consumer;
  *
  * <p>A group runs on one {@linkplain RingOptions#exclusive exclusive} ring, and is available when that is: with a majority of the
  * expected members, or with any number and an {@link dev.grapevine.Arbiter}. It ends with its node. A graceful leave waits up to 20 s
- * for running jobs and 3 s for held locks, and hands the token buckets on. Thread-safe.
+ * for running jobs and 3 s for held locks, then up to 10 s for their holders to stop, and hands the token buckets on. Thread-safe.
  */
 public final class Coordination {
     private static final String LIMITS_PREFIX = "grapevine/limits/";
     private static final int MAX_NAME_BYTES = 63;
     private static final Duration LOCK_GRACE = Duration.ofSeconds(3);
+    private static final Duration CANCELLATION_GRACE = Duration.ofNanos(GroupMachine.CANCELLATION_GRACE_NANOS);
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(2);
 
     private final GroupRunner runner;
@@ -154,17 +153,20 @@ public final class Coordination {
     CompletableFuture<?> leave() {
         elections.withdrawAll();
         return jobs.stopAll()
-                .thenCompose(done -> endLocks(LockClient::close, LOCK_GRACE))
-                .thenCompose(done -> endLocks(LockClient::revokeAll, STEP_TIMEOUT))
+                .thenCompose(done -> {
+                    runner.run(machine -> machine.locks().close());
+                    return runner.until(machine -> machine.locks().isIdle(), LOCK_GRACE);
+                })
+                .thenCompose(done -> {
+                    runner.run(machine -> machine.locks().revokeAll());
+                    // The lease keeps the next holders waiting until these have stopped.
+                    return runner.until(
+                            machine -> !machine.hasLease() || machine.locks().isIdle(), CANCELLATION_GRACE);
+                })
                 .thenCompose(done -> {
                     runner.driver.post(new RingCommand.Drain(runner.ring.name()));
                     return runner.until(machine -> !machine.hasLease() || machine.hasHandedOff(), STEP_TIMEOUT);
                 });
-    }
-
-    private CompletableFuture<Boolean> endLocks(Consumer<LockClient> step, Duration timeout) {
-        runner.run(machine -> step.accept(machine.locks()));
-        return runner.until(machine -> machine.locks().isIdle(), timeout);
     }
 
     @Override

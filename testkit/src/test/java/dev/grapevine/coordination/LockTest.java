@@ -177,6 +177,27 @@ class LockTest {
         assertThatThrownBy(lock(cluster, 0).tryAcquire()::join).hasCauseInstanceOf(RejectedException.class);
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aMemberThatLeavesGivesItsHoldersAsLongToStopAsAnyLossDoes(SimulatedCluster cluster) {
+        start(cluster);
+        List<String> events = new ArrayList<>();
+        lock(cluster, 0)
+                .onElected(term -> term.onLost(() -> {
+                    cluster.runFor(ofSeconds(9));
+                    events.add("stopped");
+                }));
+        group(cluster, 0).lock("other").acquire(ofSeconds(1)).join().onLost(() -> {
+            cluster.runFor(ofSeconds(9));
+            events.add("other stopped");
+        });
+        cluster.runFor(ofSeconds(1));
+        lock(cluster, 1).onElected(term -> events.add("elected"));
+        group(cluster, 1).lock("other").withLock(ofSeconds(60), lease -> events.add("other taken"));
+        cluster.node(0).leave();
+        cluster.runFor(ofSeconds(14));
+        assertThat(events).containsExactly("stopped", "elected", "other stopped", "other taken");
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     @Tag("slow")
     void tokensKeepGrowingBeyondThoseOfOneEpoch(SimulatedCluster cluster) {
