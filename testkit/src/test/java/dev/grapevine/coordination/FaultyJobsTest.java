@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -203,6 +204,21 @@ class FaultyJobsTest {
         assertThat(starts).hasSize(2);
         assertThat(reasons(cluster, Kind.JOB_STUCK)).isEmpty();
         assertThat(reasons(cluster, Kind.JOB_FAILING)).hasSize(3);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aRunCanBeCancelledWhileItsMemberWaitsForItToStopTheJob(SimulatedCluster cluster) {
+        start(cluster);
+        Job job = group(cluster, 1).jobs().schedule("j", DAILY, run -> cluster.runFor(ofHours(1)));
+        cluster.runFor(ofSeconds(1));
+        trigger(cluster, 2);
+        CompletableFuture<Void> stopped = job.stop(ofHours(1));
+
+        jobs(cluster).cancel("j").join();
+        cluster.runFor(ofSeconds(2));
+
+        assertThat(outcomes(cluster)).containsExactly(Outcome.CANCELLED);
+        assertThat(stopped).isCompleted();
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)

@@ -391,13 +391,14 @@ public final class JobMachine {
     private void release() {
         locks.release(lock());
         phase = Phase.IDLE;
-        check();
+        if (isStopped) table.remove(this);
+        else check();
     }
 
-    /** Starts no more attempts. */
+    /** Starts no more attempts. The job stays in the table until its attempt has ended, so that a cancellation reaches it. */
     public void stop() {
         isStopped = true;
-        table.remove(this);
+        if (isIdle()) table.remove(this);
         group.timers.cancel(wake);
         if (phase == Phase.LOCKING || phase == Phase.READING) release();
     }
