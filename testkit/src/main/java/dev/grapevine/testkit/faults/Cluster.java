@@ -42,7 +42,7 @@ final class Cluster implements AutoCloseable {
     static final double SYNC_TIMEOUT = 30;
 
     /** Jobs, locks, the drain, the announcement, and a minute for ring listeners. */
-    private static final double LEAVE_TIMEOUT = 25 + 7 + 20 + 4 + 60;
+    private static final double LEAVE_TIMEOUT = 25 + 15 + 20 + 4 + 60;
 
     private static final double RESTART_BACKOFF = 5;
     private static final double FOR_EVER = 1e9;
