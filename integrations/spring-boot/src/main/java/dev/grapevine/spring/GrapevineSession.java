@@ -110,6 +110,7 @@ final class GrapevineSession implements Session {
 
     synchronized void onSaved(SessionStore.Stored saved) {
         stored = saved;
+        accessedMillis = saved.accessedMillis(); // or the request's next save would set back a later one's time
         isNew = false;
         changed.clear();
         changedTimeout = null;

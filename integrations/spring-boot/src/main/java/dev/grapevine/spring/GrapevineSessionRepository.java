@@ -122,8 +122,9 @@ final class GrapevineSessionRepository
             LOG.debug("a request's changes are dropped: its session has ended, or has another id");
             return;
         }
-        // A slow request does not set back the time of a later one. The application may.
-        boolean isSetBack = changes.accessedMillis() < before.accessedMillis();
+        // The application, or a clock that is behind, may set back the time that it has read, but not a later one.
+        boolean isSetBack = changes.accessedMillis() < before.accessedMillis()
+                && current.accessedMillis() <= before.accessedMillis();
         write(session, isSetBack ? changes : changes.accessedNoEarlierThan(current.accessedMillis()), current);
     }
 

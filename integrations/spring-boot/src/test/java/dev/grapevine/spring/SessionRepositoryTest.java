@@ -433,6 +433,36 @@ class SessionRepositoryTest {
         assertThat(List.of(id, forEver)).allMatch(shop.apply(1)::has);
     }
 
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aSlowRequestThatIsSavedTwiceShortensNoSession(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        cluster.runFor(ofSeconds(10));
+        GrapevineSession slow = shop.apply(0).open(id);
+        cluster.runFor(ofMinutes(2));
+        shop.apply(1).touch(id);
+        cluster.runFor(ofSeconds(1));
+        shop.apply(0).sessions.save(slow); // Spring Session's filter saves when the response is committed
+        shop.apply(0).sessions.save(slow); // and when the request ends
+        cluster.runFor(ofMinutes(2));
+        assertThat(shop.apply(1).has(id)).isTrue();
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aSlowRequestOnAnInstanceWhoseClockIsBehindShortensNoSession(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        cluster.simulation().setWallOffset(cluster.host(1), 200);
+        cluster.runFor(ofSeconds(2));
+        String id = shop.apply(1).logIn("ann");
+        GrapevineSession slow = shop.apply(0).open(id);
+        cluster.runFor(ofMinutes(2));
+        shop.apply(1).touch(id);
+        cluster.runFor(ofSeconds(1));
+        shop.apply(0).sessions.save(slow);
+        cluster.runFor(ofMinutes(2));
+        assertThat(shop.apply(1).has(id)).isTrue();
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     void newSessionsLeaveRoomForThoseThatExist(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("shop").heapBytes(64 << 20));
