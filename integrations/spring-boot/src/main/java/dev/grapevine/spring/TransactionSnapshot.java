@@ -77,4 +77,10 @@ final class TransactionSnapshot implements TransactionSynchronization {
     public void beforeCompletion() {
         suspend();
     }
+
+    /** A new transaction in an {@code afterCommit} has resumed this one. */
+    @Override
+    public void afterCompletion(int status) {
+        suspend();
+    }
 }

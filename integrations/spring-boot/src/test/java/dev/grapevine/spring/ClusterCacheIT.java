@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.springframework.transaction.support.TransactionSynchronizationManager.registerSynchronization;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -48,6 +49,7 @@ import org.springframework.transaction.reactive.AbstractReactiveTransactionManag
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -292,6 +294,32 @@ class ClusterCacheIT {
             assertThat(((CaffeineCache) cache).getNativeCache().asMap()).containsOnlyKeys("plum");
             prices.get("apple", () -> {});
             assertThat(cache.get("apple")).as("after the transaction").isNotNull();
+        });
+    }
+
+    @Test
+    void aNewTransactionAfterACommitLeavesNoSnapshotOnTheThread() {
+        ApplicationContextRunner withDatabase = application.withBean(
+                PlatformTransactionManager.class,
+                () -> new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        withDatabase.run(context -> {
+            Cache cache = cache(context, "prices");
+            TransactionTemplate transaction =
+                    new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+            transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+            Runnable withFollowUp = () -> transaction.executeWithoutResult(
+                    status -> registerSynchronization(new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                            transaction.executeWithoutResult(followUp -> {});
+                        }
+                    }));
+            transaction.executeWithoutResult(outer -> withFollowUp.run());
+
+            withFollowUp.run();
+            cache.evict("apple");
+            context.getBean(Prices.class).get("apple", () -> {});
+            assertThat(cache.get("apple")).isNotNull();
         });
     }
 
