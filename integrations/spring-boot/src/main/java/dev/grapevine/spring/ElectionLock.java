@@ -50,12 +50,19 @@ final class ElectionLock implements Lock {
         hasFailed = false;
         BlockingQueue<Lease> elected = new LinkedBlockingQueue<>();
         CompletableFuture<Boolean> hasBegun = new CompletableFuture<>();
-        Subscription candidacy = lock.onElected(lease -> {
-            elected.add(lease);
+        CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
+        Subscription election = lock.onElected(lease -> {
+            // The initiator leads until its next heartbeat, and a successor waits for this listener.
+            lease.onLost(givenUp::join);
+            if (lease.isHeld()) elected.add(lease);
             if (!hasBegun.join())
                 throw new IllegalStateException("the initiator has given up at once, as it does if onGranted throws."
                         + " The logger of LockRegistryLeaderInitiator has that exception");
         });
+        Subscription candidacy = () -> {
+            election.close();
+            givenUp.complete(true);
+        };
         Lease lease = null;
         try {
             lease = elected.poll(nanos, TimeUnit.NANOSECONDS);

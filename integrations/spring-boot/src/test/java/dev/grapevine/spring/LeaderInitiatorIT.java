@@ -1,17 +1,25 @@
 package dev.grapevine.spring;
 
 import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Metric;
 import dev.grapevine.RingOptions;
 import dev.grapevine.coordination.Coordination;
+import dev.grapevine.coordination.DistributedLock;
+import dev.grapevine.coordination.Lease;
 import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.Test;
+import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
@@ -78,6 +86,35 @@ class LeaderInitiatorIT {
                 second.stop();
             }
         }
+    }
+
+    @Test
+    void theSuccessorWaitsUntilTheInitiatorThatStepsDownHasUnlocked() throws InterruptedException {
+        RingOptions options = RingOptions.exclusive(2);
+        try (Grapevine a = Grapevine.start("a");
+                Grapevine b =
+                        Grapevine.builder("b").seeds(a.address().toString()).start()) {
+            Coordination sick = Coordination.open(a, "shop", options);
+            DistributedLock successor = Coordination.open(b, "shop", options).lock("leader");
+            sick.setReady(false);
+            Lock leader = GrapevineLockRegistry.forLeaderElection(sick).obtain("leader");
+            assertThat(leader.tryLock(1, TimeUnit.MINUTES)).isTrue();
+
+            CompletableFuture<Lease> next = successor.acquire(WAIT);
+            await().atMost(WAIT)
+                    .pollInSameThread()
+                    .untilAsserted(() ->
+                            assertThatThrownBy(() -> heartbeat(leader)).isInstanceOf(CannotAcquireLockException.class));
+            assertThat(next)
+                    .as("while the initiator still counts as the leader")
+                    .failsWithin(ofSeconds(1));
+            leader.unlock();
+            assertThat(successor.acquire(ofSeconds(5))).succeedsWithin(WAIT);
+        }
+    }
+
+    private static void heartbeat(Lock leader) throws InterruptedException {
+        if (leader.tryLock(0, TimeUnit.SECONDS)) leader.unlock();
     }
 
     @Test
