@@ -65,10 +65,18 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
         ProxyFactory proxy = new ProxyFactory(bean);
         proxy.setProxyTargetClass(true); // it may be injected by its class
         proxy.addAdvice((LocalCacheWarning.Connector) call -> {
+            if (call.getMethod().getName().equals("resetCaches")) clearOnAllMembers((CacheManager) bean);
             Object result = call.proceed();
             return result instanceof Cache cache ? connectOrWarn(cache) : result;
         });
         return proxy.getProxy(bean.getClass().getClassLoader());
+    }
+
+    /** A manager resets its own caches, and not the connected ones that its proxy returns. */
+    private void clearOnAllMembers(CacheManager manager) {
+        for (String name : manager.getCacheNames())
+            if (manager.getCache(name) instanceof Cache cache)
+                connectOrWarn(cache).clear();
     }
 
     /** Lets ahead-of-time processing generate the proxy's class. */

@@ -324,6 +324,21 @@ class ClusterCacheIT {
     }
 
     @Test
+    void resettingTheCachesClearsThemOnAllInstances() {
+        withTwoInstances(application, (first, second) -> {
+            for (ApplicationContext context : List.of(first, second))
+                await().until(() -> {
+                    context.getBean(Prices.class).get("apple", () -> {});
+                    return cache(context, "prices").get("apple") != null;
+                });
+
+            first.getBean(CaffeineCacheManager.class).resetCaches();
+
+            await().until(() -> cache(second, "prices").get("apple") == null);
+        });
+    }
+
+    @Test
     void aPutThatIsRolledBackIsNotCached() {
         application.run(context -> {
             Prices prices = context.getBean(Prices.class);
