@@ -268,13 +268,14 @@ public final class NodeMachine implements Machine {
         }
     }
 
-    /** Returns whether the command is unavailable during a name conflict. Address changes remain possible. */
+    /** Returns whether the command is unavailable during a name conflict. What must hold after it remains possible. */
     private static boolean needsCluster(Command command) {
         return !(command instanceof RingCommand
                 || command instanceof TopicCommand.Publish publish && publish.isOnCredit()
                 || command instanceof TopicCommand.Subscribe
                 || command instanceof TopicCommand.Pause
                 || command instanceof TopicCommand.Resume
+                || command instanceof RpcCommand.SetHandler
                 || command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
                 || command instanceof Drain.Request
