@@ -277,6 +277,7 @@ public final class NodeMachine implements Machine {
                 || command instanceof TopicCommand.Resume
                 || command instanceof RpcCommand.SetHandler
                 || command instanceof MemberCommand.Join
+                || command instanceof MemberCommand.ProvideSeeds
                 || command instanceof MemberCommand.Leave
                 || command instanceof Drain.Request
                 || command instanceof StateCommand.AcceptedBatch

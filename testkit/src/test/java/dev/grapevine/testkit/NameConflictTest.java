@@ -8,6 +8,10 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.RpcMethod;
+import dev.grapevine.SeedProvider;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** A process starts while its predecessor still holds the name, and is admitted once that has stopped. */
@@ -35,6 +39,42 @@ class NameConflictTest {
 
             assertThat(echo(cluster.node(0)).request("shop-1", "hello").join().value())
                     .isEqualTo("hello");
+        }
+    }
+
+    @Test
+    void aListingThatChangesDuringTheConflictHoldsAfterIt() {
+        Map<String, Boolean> isReadyByAddress = new TreeMap<>();
+        SeedProvider registry = new SeedProvider() {
+            @Override
+            public List<String> seeds(Context node) {
+                isReadyByAddress.put(node.address().toString(), node.isReady());
+                return List.copyOf(isReadyByAddress.keySet());
+            }
+
+            @Override
+            public Listing list(Context node) {
+                List<String> seeds = seeds(node);
+                return new Listing(
+                        seeds, seeds.stream().filter(isReadyByAddress::get).toList(), Coverage.SOME_MEMBERS);
+            }
+
+            @Override
+            public void deregister(Context node) {
+                isReadyByAddress.remove(node.address().toString());
+            }
+        };
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            cluster.settings(number -> Grapevine.builder("shop"));
+            cluster.seedProvider(registry);
+            cluster.runFor(ofSeconds(30));
+            Grapevine successor = cluster.add();
+            cluster.eventually("it stays out", ofSeconds(10), () -> hasConflict(successor));
+
+            cluster.node(0).close();
+
+            cluster.eventually(
+                    "it is ready", ofMinutes(5), () -> successor.health().isReady());
         }
     }
 }
