@@ -7,8 +7,10 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RejectedException;
 import dev.grapevine.Ring;
+import dev.grapevine.SeedProvider;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -61,5 +63,22 @@ class FullQueueTest {
                         .join()
                         .value())
                 .isEqualTo("here");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aSeedProviderIsStillPolledAfterwards(SimulatedCluster cluster) {
+        AtomicInteger polls = new AtomicInteger();
+        SeedProvider provider = node -> {
+            polls.incrementAndGet();
+            return List.of(node.address().toString());
+        };
+        OverloadedNode.addTo(cluster, () -> isFull, builder -> builder.seedProvider(provider));
+        cluster.runFor(SETTLE_TIME);
+        isFull = true;
+        cluster.runFor(provider.pollInterval());
+        isFull = false;
+        polls.set(0);
+        cluster.runFor(provider.pollInterval().multipliedBy(3));
+        assertThat(polls).hasValueGreaterThanOrEqualTo(3);
     }
 }

@@ -1,6 +1,7 @@
 package dev.grapevine.node.seeds;
 
 import dev.grapevine.Metric;
+import dev.grapevine.RejectedException;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.SeedProvider.Listing;
@@ -115,7 +116,13 @@ final class SeedPoller {
 
     void poll() {
         int intervals = intervals();
-        Context context = discovery.context(Duration.ofNanos(intervals * intervalNanos));
+        Context context;
+        try {
+            context = discovery.context(Duration.ofNanos(intervals * intervalNanos));
+        } catch (RejectedException queueIsFull) {
+            pause(1, 1); // only a poll schedules the next one
+            return;
+        }
         CompletableFuture<Listing> answer = driver.promise();
         CompletableFuture<Void> returned = new CompletableFuture<>();
         boolean mayCall;
