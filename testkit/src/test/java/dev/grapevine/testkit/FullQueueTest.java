@@ -8,6 +8,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.RejectedException;
 import dev.grapevine.Ring;
 import dev.grapevine.SeedProvider;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -80,5 +82,17 @@ class FullQueueTest {
         polls.set(0);
         cluster.runFor(provider.pollInterval().multipliedBy(3));
         assertThat(polls).hasValueGreaterThanOrEqualTo(3);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void closeDrainsAndLeavesAllTheSame(SimulatedCluster cluster) {
+        Grapevine node = addOverloaded(cluster);
+        node.state().lwwMap("m", Codec.BYTES).put("key", new byte[2 << 20]).join();
+        isFull = true;
+        node.close();
+        cluster.runFor(SETTLE_TIME);
+        Grapevine other = cluster.node(0);
+        assertThat(other.state().lwwMap("m", Codec.BYTES).keys()).containsExactly("key");
+        assertThat(other.member(node.name()).map(Member::status)).contains(Status.LEFT);
     }
 }

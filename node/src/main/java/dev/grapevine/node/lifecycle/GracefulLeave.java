@@ -3,6 +3,7 @@ package dev.grapevine.node.lifecycle;
 import static dev.grapevine.node.logging.OperatorLog.LOG;
 
 import dev.grapevine.LeaveResult;
+import dev.grapevine.core.Command;
 import dev.grapevine.node.backing.StoredMaps;
 import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.runtime.Driver;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -59,16 +61,21 @@ public final class GracefulLeave {
     /** Starts the leave, or repeats the steps that failed. */
     public synchronized CompletableFuture<LeaveResult> start() {
         if (left == null || left.isCompletedExceptionally())
-            left = drain().thenCompose(result -> driver.command(new MemberCommand.Leave(), done -> result));
+            left = drain().thenCompose(result -> submit(new MemberCommand.Leave(), done -> result));
         return left.copy();
     }
 
     private synchronized CompletableFuture<LeaveResult> drain() {
         if (drained == null || drained.isCompletedExceptionally())
             drained = handOff.get()
-                    .thenCompose(done -> driver.command(new Drain.Start(drainTimeoutNanos), Drain.Result.class::cast))
+                    .thenCompose(done -> submit(new Drain.Start(drainTimeoutNanos), Drain.Result.class::cast))
                     .thenCompose(result -> save.get().thenApply(unsaved -> report(result, unsaved)));
         return drained;
+    }
+
+    /** Bypasses the limit of the command queue, which the application may have filled. */
+    private <T> CompletableFuture<T> submit(Command command, Function<Object, T> conversion) {
+        return driver.commandLazily(() -> command).thenApply(conversion);
     }
 
     /** Leaves, and blocks until that has succeeded, failed or timed out. */
