@@ -55,7 +55,7 @@ final class IncomingCall {
         Tracing.Scope scope = span.activate();
         try (scope) {
             handler.accept(this);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             span.end(e);
             throw e;
         }

@@ -81,7 +81,7 @@ final class RpcHandler {
         try {
             if (isClosed) call.reject(RpcStatus.NO_HANDLER);
             else handler.accept(call);
-        } catch (RuntimeException e) {
+        } catch (Exception e) { // a handler in Kotlin may throw a checked one
             call.fail(e); // reported to the sender
         } catch (Error e) {
             call.fail(e);
