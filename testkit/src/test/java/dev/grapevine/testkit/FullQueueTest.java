@@ -8,6 +8,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.RejectedException;
 import dev.grapevine.Ring;
 import dev.grapevine.SeedProvider;
+import dev.grapevine.Service;
+import dev.grapevine.ServiceRegistry;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
@@ -94,5 +96,20 @@ class FullQueueTest {
         Grapevine other = cluster.node(0);
         assertThat(other.state().lwwMap("m", Codec.BYTES).keys()).containsExactly("key");
         assertThat(other.member(node.name()).map(Member::status)).contains(Status.LEFT);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void anExpiringServiceThatArrivesMeanwhileIsListedAndExpires(SimulatedCluster cluster) {
+        ServiceRegistry services = addOverloaded(cluster).services();
+        isFull = true;
+        Grapevine newcomer = cluster.add();
+        newcomer.services().register(Service.named("web").expiry(Duration.ofSeconds(5)));
+        cluster.runFor(SETTLE_TIME);
+        isFull = false;
+        cluster.runFor(SETTLE_TIME);
+        assertThat(services.healthy("web")).hasSize(1);
+        newcomer.kill();
+        cluster.runFor(Duration.ofSeconds(30));
+        assertThat(services.names()).isEmpty();
     }
 }

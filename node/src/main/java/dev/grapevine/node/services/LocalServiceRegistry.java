@@ -357,11 +357,16 @@ public final class LocalServiceRegistry implements ServiceRegistry {
                 && service.name().equals(ref.name())
                 && (service.expiry().isEmpty()
                         || ref.owner().equals(memberList.self())
-                        || !reaper.isExpired(
-                                service.expiry().get(),
-                                ref.owner(),
-                                memberList.find(ref.owner()).orElse(null)));
+                        || !reaper.isExpired(service.expiry().get(), ref.owner(), memberIfKnown(ref.owner())));
         return isListed ? index.add(ref) : index.remove(ref);
+    }
+
+    private @Nullable Member memberIfKnown(String name) {
+        try {
+            return memberList.find(name).orElse(null);
+        } catch (RejectedException queueIsFull) {
+            return null; // the reaper checks an unknown member again, whereas the event comes only once
+        }
     }
 
     private @Nullable Ref refOf(@Nullable Service own) {
