@@ -119,7 +119,7 @@ final class Election implements Acquisition.Listener {
         CompletableFuture<Void> interval = runner.driver.delay(MIN_INTERVAL_NANOS);
         try {
             if (term.isHeld()) listener.accept(term);
-        } catch (RuntimeException e) {
+        } catch (Exception e) { // Kotlin code may throw a checked one
             LOG.error(
                     "{} steps down as the leader of {}, because its listener has failed", runner.node.name(), lock, e);
             onListenerFailed(term);

@@ -254,7 +254,7 @@ public final class Lease implements AutoCloseable {
     private void call(Runnable listener) {
         try {
             listener.run();
-        } catch (RuntimeException e) {
+        } catch (Exception e) { // Kotlin code may throw a checked one
             LOG.error("a listener for the loss of lock {} has failed", name, e);
         }
     }

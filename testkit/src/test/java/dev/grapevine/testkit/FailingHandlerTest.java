@@ -4,9 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
+import dev.grapevine.DecodingException;
+import dev.grapevine.RingOptions;
 import dev.grapevine.RpcException;
 import dev.grapevine.RpcMethod;
+import dev.grapevine.coordination.Coordination;
+import dev.grapevine.coordination.DistributedLock;
 import java.io.IOException;
+import java.text.ParseException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 class FailingHandlerTest {
     /** Throws a checked exception without declaring it, as Kotlin code does. */
@@ -25,5 +33,42 @@ class FailingHandlerTest {
                 .hasMessageContaining("no such file")
                 .isInstanceOfSatisfying(
                         RpcException.class, error -> assertThat(error.reason()).isEqualTo(RpcException.Reason.FAILED));
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aLeaderWhoseListenerThrowsOneStepsDown(SimulatedCluster cluster) {
+        List<DistributedLock> locks = cluster.nodes().stream()
+                .map(node -> Coordination.open(node, "shop", RingOptions.exclusive(2))
+                        .lock("leader"))
+                .toList();
+        AtomicBoolean hasLed = new AtomicBoolean();
+        locks.getFirst().onElected(term -> {
+            hasLed.set(true);
+            throwUndeclared(new IOException("no such file"));
+        });
+        cluster.eventually("it has led", Duration.ofSeconds(30), hasLed::get);
+
+        assertThat(locks.getLast().acquire(Duration.ofSeconds(30)).join().isHeld())
+                .isTrue();
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aCodecThatThrowsOneIsADecodingFailure(SimulatedCluster cluster) {
+        Codec<String> failing = new Codec<>() {
+            @Override
+            public byte[] encode(String value) {
+                return new byte[0];
+            }
+
+            @Override
+            public String decode(byte[] bytes) {
+                throwUndeclared(new ParseException("no date", 0));
+                return "";
+            }
+        };
+        cluster.node(0).state().lwwMap("m", Codec.STRING).put("k", "v").join();
+
+        assertThatThrownBy(() -> cluster.node(0).state().lwwMap("m", failing).get("k"))
+                .isInstanceOf(DecodingException.class);
     }
 }

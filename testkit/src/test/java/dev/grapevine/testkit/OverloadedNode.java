@@ -10,7 +10,6 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 
 /** A member whose command queue fills up, which in a simulation it otherwise never does. */
 final class OverloadedNode {
@@ -18,11 +17,6 @@ final class OverloadedNode {
 
     /** Adds a member whose queue is full while {@code isFull} holds. */
     static Grapevine addTo(SimulatedCluster cluster, BooleanSupplier isFull) {
-        return addTo(cluster, isFull, builder -> builder);
-    }
-
-    static Grapevine addTo(
-            SimulatedCluster cluster, BooleanSupplier isFull, UnaryOperator<Grapevine.Builder> settings) {
         Deployment<Environment> environments = cluster.deploy(node -> Environment.current());
         Grapevine replaced = cluster.add();
         VirtualHost host = (VirtualHost) environments.on(replaced);
@@ -32,9 +26,8 @@ final class OverloadedNode {
             Object result = method.invoke(host, arguments);
             return result instanceof Driver driver ? rejecting(driver, isFull) : result;
         });
-        String seed = cluster.node(0).address().toString();
-        return environment.start(() ->
-                settings.apply(Grapevine.builder(replaced.name()).seeds(seed)).start());
+        return environment.start(
+                () -> Grapevine.start(replaced.name(), cluster.node(0).address().toString()));
     }
 
     private static Driver rejecting(Driver driver, BooleanSupplier isFull) {

@@ -46,7 +46,7 @@ public record CheckedCodec<T>(Codec<T> codec, String kind, String name, Decoding
         Objects.requireNonNull(value, "value must not be null");
         try {
             return Objects.requireNonNull(codec.encode(value), "the codec returned null");
-        } catch (IOException | RuntimeException e) {
+        } catch (Exception e) {
             throw rejection("encode the value", key, e);
         }
     }
@@ -57,7 +57,7 @@ public record CheckedCodec<T>(Codec<T> codec, String kind, String name, Decoding
         if (isBytes() || isString() || codec == Codec.LONG) return bytes;
         try {
             decodeNonNull(bytes.clone());
-        } catch (IOException | RuntimeException e) {
+        } catch (Exception e) {
             throw rejection("decode its own encoding of the value", key, e);
         }
         return bytes;
@@ -86,10 +86,7 @@ public record CheckedCodec<T>(Codec<T> codec, String kind, String name, Decoding
     public T decode(byte[] bytes, @Nullable String key, Supplier<@Nullable String> origin) {
         try {
             return decodeNonNull(bytes);
-        } catch (IOException
-                | RuntimeException
-                | StackOverflowError
-                | LinkageError e) { // deep nesting; a missing class
+        } catch (Exception | StackOverflowError | LinkageError e) { // deep nesting; a missing class
             throw report(key, origin.get(), e);
         }
     }
@@ -101,7 +98,7 @@ public record CheckedCodec<T>(Codec<T> codec, String kind, String name, Decoding
             return isString()
                     ? (T) Utf8.decode(batch, offset, length)
                     : decodeNonNull(Arrays.copyOfRange(batch, offset, offset + length));
-        } catch (IOException | RuntimeException | StackOverflowError | LinkageError e) {
+        } catch (Exception | StackOverflowError | LinkageError e) {
             report(Long.toString(sequence), origin, e);
             return null;
         }

@@ -114,7 +114,7 @@ public final class HealthMonitor {
         for (NodeHealth.Check check : checks) {
             try {
                 check.onSecond();
-            } catch (RuntimeException e) {
+            } catch (Exception e) {
                 machine.losses.add(thrown(e));
             }
         }
@@ -158,12 +158,12 @@ public final class HealthMonitor {
     private static List<Reason> reasonsOf(NodeHealth.Check check) {
         try {
             return check.reasons();
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             return List.of(thrown(e));
         }
     }
 
-    private static Reason thrown(RuntimeException e) {
+    private static Reason thrown(Exception e) {
         return new Reason(Kind.OPERATION_FAILING, List.of(), "a health check has thrown " + e);
     }
 

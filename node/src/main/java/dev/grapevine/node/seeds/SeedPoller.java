@@ -1,7 +1,6 @@
 package dev.grapevine.node.seeds;
 
 import dev.grapevine.Metric;
-import dev.grapevine.RejectedException;
 import dev.grapevine.SeedProvider;
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.SeedProvider.Listing;
@@ -116,13 +115,7 @@ final class SeedPoller {
 
     void poll() {
         int intervals = intervals();
-        Context context;
-        try {
-            context = discovery.context(Duration.ofNanos(intervals * intervalNanos));
-        } catch (RejectedException queueIsFull) {
-            pause(1, 1); // only a poll schedules the next one
-            return;
-        }
+        Context context = discovery.context(Duration.ofNanos(intervals * intervalNanos));
         CompletableFuture<Listing> answer = driver.promise();
         CompletableFuture<Void> returned = new CompletableFuture<>();
         boolean mayCall;

@@ -357,16 +357,11 @@ public final class LocalServiceRegistry implements ServiceRegistry {
                 && service.name().equals(ref.name())
                 && (service.expiry().isEmpty()
                         || ref.owner().equals(memberList.self())
-                        || !reaper.isExpired(service.expiry().get(), ref.owner(), memberIfKnown(ref.owner())));
+                        || !reaper.isExpired(
+                                service.expiry().get(),
+                                ref.owner(),
+                                memberList.find(ref.owner()).orElse(null)));
         return isListed ? index.add(ref) : index.remove(ref);
-    }
-
-    private @Nullable Member memberIfKnown(String name) {
-        try {
-            return memberList.find(name).orElse(null);
-        } catch (RejectedException queueIsFull) {
-            return null; // the reaper checks an unknown member again, whereas the event comes only once
-        }
     }
 
     private @Nullable Ref refOf(@Nullable Service own) {
