@@ -119,16 +119,16 @@ public interface Driver extends AutoCloseable {
     CompletableFuture<Object> commandLazily(Supplier<Command> command);
 
     /**
-     * Submits a command and ignores its result.
-     *
-     * @return false if the machine has stopped or the command queue is full
+     * Submits one of the node's own commands, and ignores its result. Nobody would retry it, so as with {@link #submit}, the limit
+     * of the command queue does not apply.
      */
-    default boolean post(Command command) {
-        return !command(command).isCompletedExceptionally();
+    default void post(Command command) {
+        submit(() -> command, outcome -> {});
     }
 
     /**
-     * Runs a read of the machine between two inputs, or after it has stopped, and blocks for the result.
+     * Runs a read of the machine between two inputs, or after it has stopped, and blocks for the result. That bounds the reads,
+     * so the limit of the command queue does not apply.
      *
      * @param reader must not modify the machine
      */

@@ -91,14 +91,13 @@ public final class SocketDriver implements Driver {
     public <T> T read(Supplier<T> reader) {
         if (closed.isDone() || loop.isLoopThread()) return reader.get();
         CompletableFuture<T> result = new CompletableFuture<>();
-        boolean accepted = submit(() -> {
+        boolean accepted = loop.submit(() -> {
             try {
                 result.complete(reader.get()); // safe on the event loop: this future has no dependents
             } catch (Throwable e) {
                 result.completeExceptionally(e);
             }
         });
-        if (!accepted && isOpen()) throw rejection();
         if (!accepted) {
             closed.join();
             return reader.get(); // the machine no longer changes
@@ -219,8 +218,8 @@ public final class SocketDriver implements Driver {
     }
 
     @Override
-    public boolean post(Command command) {
-        return submit(() -> runner.command(command, null));
+    public void post(Command command) {
+        if (isOpen()) loop.submit(() -> runner.command(command, null));
     }
 
     private boolean isOpen() {

@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -435,6 +437,31 @@ class EventLoopIT {
         assertThat(driver.count(Counter.COMMANDS_REJECTED)).isPositive();
     }
 
+    /** A node polls seeds, lists services and hands keys over with these, and would not try again. */
+    @Test
+    void aFullQueueRejectsNeitherAReadNorTheNodesOwnCommand() throws Exception {
+        ScriptedMachine machine = new ScriptedMachine();
+        SocketDriver driver = start(machine, withQueues(1, 10));
+        perform(driver);
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        loop.submit(released::join);
+        FutureTask<Integer> read = new FutureTask<>(() -> driver.read(() -> 7));
+        try {
+            var unused = driver.command(new ScriptedMachine.Perform(List.of(), 0));
+            assertThat(driver.command(new ScriptedMachine.Perform(List.of(), 0)))
+                    .isCompletedExceptionally();
+
+            driver.post(
+                    new ScriptedMachine.Perform(List.of(new Effect.SendDatagram(driver.address(), bytes("own"))), 0));
+            Thread reader = Thread.ofPlatform().start(read);
+            await().until(() -> read.isDone() || reader.getState() == Thread.State.WAITING);
+        } finally {
+            released.complete(null);
+        }
+        assertThat(read.get()).isEqualTo(7);
+        assertThat(machine.await(Input.Datagram.class).bytes()).asString().isEqualTo("own");
+    }
+
     @Test
     void aClosedDriverReleasesItsPortsAndRejectsCommands() throws Exception {
         SocketDriver driver = start(new ScriptedMachine(), settings());
@@ -449,7 +476,6 @@ class EventLoopIT {
         assertThatThrownBy(() -> driver.command(new ScriptedMachine.Perform(List.of(), 0))
                         .get())
                 .hasCauseInstanceOf(RejectedException.class);
-        assertThat(driver.post(new ScriptedMachine.Perform(List.of(), 0))).isFalse();
     }
 
     /** A dependent stage may wait for a lock that the closing thread holds. */

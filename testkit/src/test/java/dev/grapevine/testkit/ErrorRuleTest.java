@@ -391,14 +391,9 @@ class ErrorRuleTest {
     void aFullCommandQueueRejectsAsOverloaded(SimulatedCluster cluster) {
         boolean[] isFull = {false};
         Grapevine node = OverloadedNode.addTo(cluster, () -> isFull[0]);
-        node.services();
-        node.setTags(Map.of("so that", "the member list is not cached")).join();
         isFull[0] = true;
-        assertThat(outcome(() -> node.ring("r"))).isEqualTo(thrown(OVERLOADED));
-        assertThat(outcome(() -> method(node).onRequest(request -> {}))).isEqualTo(thrown(OVERLOADED));
-        assertThat(outcome(() -> node.why("a"))).isEqualTo(thrown(OVERLOADED));
         Map<String, Call> commands = new TreeMap<>(COMMANDS);
-        commands.remove("registerUntilRestart"); // uses the queue only if the member list has changed
+        commands.remove("registerUntilRestart"); // only reads the member list, which is never rejected
         commands.remove("requestOwner");
         assertAll(node, commands, fails(OVERLOADED));
         isFull[0] = false;

@@ -32,12 +32,10 @@ final class OverloadedNode {
 
     private static Driver rejecting(Driver driver, BooleanSupplier isFull) {
         return proxy(Driver.class, (self, method, arguments) -> switch (isFull.getAsBoolean() ? method.getName() : "") {
-            case "read" -> throw new RejectedException(RejectionReason.OVERLOADED, "full");
             case "command", "perform" ->
                 method.isDefault()
                         ? InvocationHandler.invokeDefault(self, method, arguments)
                         : driver.failed(new RejectedException(RejectionReason.OVERLOADED, "full"));
-            case "post" -> false;
             default -> method.invoke(driver, arguments);
         });
     }

@@ -3,7 +3,6 @@ package dev.grapevine.node.health;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.NodeHealth.Reason;
-import dev.grapevine.RejectedException;
 import dev.grapevine.runtime.Counter;
 import dev.grapevine.runtime.Driver;
 import java.util.List;
@@ -35,11 +34,7 @@ final class EventLoopWatchdog implements NodeHealth.Check {
     }
 
     private void ping() {
-        try {
-            driver.read(() -> idleSeconds.getAndSet(0));
-        } catch (RejectedException queueIsFull) {
-            // Then the loop has work, and the next input will show that it runs.
-        }
+        driver.read(() -> idleSeconds.getAndSet(0));
     }
 
     @Override

@@ -4,11 +4,9 @@ import static dev.grapevine.node.metrics.LocalMeters.sample;
 
 import dev.grapevine.Meters;
 import dev.grapevine.Metric;
-import dev.grapevine.RejectedException;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
 import dev.grapevine.Subscription;
-import dev.grapevine.core.RejectionReason;
 import dev.grapevine.ring.Assignment;
 import dev.grapevine.ring.Deadline;
 import dev.grapevine.ring.GroupView;
@@ -60,10 +58,7 @@ public final class LocalRing implements Ring {
     }
 
     void open(RingSettings settings) {
-        if (!driver.post(new RingCommand.Open(name, settings))
-                && !driver.closed().isDone())
-            throw new RejectedException(
-                    RejectionReason.OVERLOADED, "cannot open ring " + name + ": command queue is full");
+        driver.post(new RingCommand.Open(name, settings));
     }
 
     @Override

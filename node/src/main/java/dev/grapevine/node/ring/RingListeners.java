@@ -17,7 +17,6 @@ import java.util.function.Predicate;
  * revoked keys. The lock is never held while application code runs, since the event loop takes it.
  */
 public final class RingListeners {
-    private static final long RETRY_NANOS = 100_000_000;
 
     private final String ring;
     private final long ringId;
@@ -122,8 +121,8 @@ public final class RingListeners {
     private synchronized void confirm() {
         if (finishedRevocation <= confirmedRevocation || driver.closed().isDone()) return;
         for (String key : activeKeys) if (!owned.contains(Slots.of(key, ringId))) return;
-        if (driver.post(new RingCommand.Released(ring, finishedRevocation))) confirmedRevocation = finishedRevocation;
-        else driver.delay(RETRY_NANOS).thenRunAsync(this::confirm, driver.executor()); // the command queue is full
+        driver.post(new RingCommand.Released(ring, finishedRevocation));
+        confirmedRevocation = finishedRevocation;
     }
 
     /** Returns whether the current thread is running application code that a hand-off waits for. */

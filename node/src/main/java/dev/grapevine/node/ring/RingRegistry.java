@@ -104,12 +104,7 @@ public final class RingRegistry implements NodeHealth.Check {
                             + ": set an arbiter on the node's builder, or give the ring's size");
         LocalRing ring = new LocalRing(name, options, driver);
         rings.put(name, ring); // before the machine's first event for it
-        try {
-            ring.open(expectsNoPeers ? settings.forOneMember() : settings);
-        } catch (RuntimeException e) {
-            rings.remove(name);
-            throw e;
-        }
+        ring.open(expectsNoPeers ? settings.forOneMember() : settings);
         return ring;
     }
 
@@ -155,7 +150,7 @@ public final class RingRegistry implements NodeHealth.Check {
         }
     }
 
-    // The store has appended the token already. If the fsync or the command fails, the machine asks again.
+    // The store has appended the token already. If the fsync fails, the machine asks again.
     private void confirmWhenFlushed(long token) {
         if (store != null && !driver.closed().isDone())
             driver.adopt(store.flush()).thenRun(() -> driver.post(new RingCommand.TokenPersisted(token)));
@@ -233,7 +228,7 @@ public final class RingRegistry implements NodeHealth.Check {
     public synchronized CompletableFuture<Void> handOff() {
         if (handOff == null)
             // If the command is rejected, the node's leases run out instead.
-            handOff = driver.command(new RingCommand.HandOff())
+            handOff = driver.commandLazily(RingCommand.HandOff::new)
                     .<Void>handle((result, error) -> null)
                     .completeOnTimeout(null, HANDOFF_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return handOff;

@@ -181,16 +181,8 @@ public final class LocalRpc implements Rpc {
         Waits.throwIfClosed(driver, "register handler " + name);
         if (handlers.putIfAbsent(name, handler) != null)
             throw new RejectedException(RejectionReason.CONFLICT, "a handler named " + name + " is already registered");
-        try {
-            if (!driver.post(new RpcCommand.SetHandler(name, true))
-                    && !driver.closed().isDone())
-                throw new RejectedException(
-                        RejectionReason.OVERLOADED, "cannot register handler " + name + ": command queue is full");
-            driver.read(() -> name); // barrier: the handler is registered when this method returns
-        } catch (RejectedException e) {
-            handlers.remove(name);
-            throw e;
-        }
+        driver.post(new RpcCommand.SetHandler(name, true));
+        driver.read(() -> name); // barrier: the handler is registered when this method returns
         return () -> {
             handler.close();
             if (handlers.remove(name, handler)) driver.post(new RpcCommand.SetHandler(name, false));
