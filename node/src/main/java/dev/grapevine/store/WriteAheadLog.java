@@ -396,7 +396,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
         @Override
         public void wake() {
-            long dueNanos = failure != null ? retryNanos : pending.isEmpty() && !isCompacting ? dueNanos() : nowNanos();
+            long dueNanos = awaitsRetry() ? retryNanos : pending.isEmpty() && !isCompacting ? dueNanos() : nowNanos();
             if (closed || unfinished != null || dueNanos >= turnNanos) return;
             turnNanos = dueNanos;
             storage.after(Math.max(0, dueNanos - nowNanos()), () -> {
@@ -455,8 +455,13 @@ public final class WriteAheadLog implements AutoCloseable {
 
     private synchronized void awaitWork() {
         long retryNanos = nowNanos() + RETRY_NANOS;
-        while (failure != null && !closed && await(retryNanos)) {}
+        while (awaitsRetry() && !closed && await(retryNanos)) {}
         while (pending.isEmpty() && !closed && failure == null && !isCompacting && await(dueNanos())) {}
+    }
+
+    /** A failure aborts any compaction, so one that runs is the retry, and it may take thousands of steps. */
+    private boolean awaitsRetry() {
+        return failure != null && !isCompacting;
     }
 
     /** Returns when the next fsync or verification is due. */

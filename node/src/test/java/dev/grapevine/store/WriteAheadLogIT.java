@@ -152,6 +152,28 @@ class WriteAheadLogIT {
         }
     }
 
+    /** With a pause before each of its 1,000 steps, the rewrite would outlast the wait. */
+    @Test
+    void aRewriteAfterAFailureDoesNotPauseBetweenItsSteps() throws Exception {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(3));
+        try (StoredMap map = new StoredMap(disk, 1)) {
+            for (int i = 0; i < 1000; i++) map.put(bytes("k" + i), bytes("1"));
+            map.flush().get(60, TimeUnit.SECONDS);
+            disk.errorProbability = 1; // also for the rollback, so the file is given up
+            map.put(bytes("a"), bytes("1"));
+            assertThatThrownBy(() -> map.flush().get(60, TimeUnit.SECONDS)).hasMessageContaining("the disk is full");
+
+            BlockingQueue<Optional<IOException>> errors = new LinkedBlockingQueue<>();
+            map.log.onError(error -> {
+                disk.errorProbability = 0;
+                map.offer(); // as a node does on its event loop
+                errors.add(Optional.ofNullable(error));
+            });
+            assertThat(errors.poll(60, TimeUnit.SECONDS)).isPresent();
+            map.flush().get(60, TimeUnit.SECONDS);
+        }
+    }
+
     @Test
     void flushFailsAfterClose() {
         StoredMap map = new StoredMap(directory, Duration.ZERO);
