@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -42,14 +43,13 @@ final class DnsResolver {
     private final ThreadPoolExecutor threads;
 
     DnsResolver(String name) {
+        this(name, SharedThreads.of(Thread.ofPlatform().name(name + "-resolver-", 0)));
+    }
+
+    DnsResolver(String name, ThreadFactory factory) {
         this.name = name;
-        this.threads = new ThreadPoolExecutor(
-                THREADS,
-                THREADS,
-                5,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                SharedThreads.of(Thread.ofPlatform().name(name + "-resolver-", 0)));
+        this.threads =
+                new ThreadPoolExecutor(THREADS, THREADS, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
         this.threads.allowCoreThreadTimeOut(true);
     }
 
@@ -79,6 +79,9 @@ final class DnsResolver {
             });
         } catch (RejectedExecutionException e) {
             RuntimeLog.LOG.debug("{}: not resolving {}, the resolver is closed", name, host);
+        } catch (OutOfMemoryError e) { // the process's limit of threads, which must not block the next request
+            pending.remove(request);
+            throw e;
         }
     }
 

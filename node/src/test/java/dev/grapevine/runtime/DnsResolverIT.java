@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Address;
 import java.util.HashSet;
@@ -11,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class DnsResolverIT {
@@ -34,6 +36,21 @@ class DnsResolverIT {
             resolver.resolve("node", "localhost", 7946, answer::complete);
             assertThat(answer.get(20, TimeUnit.SECONDS)).contains(Address.loopback(7946));
         }
+        resolver.close();
+    }
+
+    @Test
+    void aLookupThatGotNoThreadCanBeRepeated() throws Exception {
+        AtomicInteger attempts = new AtomicInteger();
+        DnsResolver resolver = new DnsResolver("test", work -> {
+            if (attempts.incrementAndGet() == 1) throw new OutOfMemoryError("unable to create native thread");
+            return Thread.ofPlatform().daemon().unstarted(work);
+        });
+        assertThatThrownBy(() -> resolver.resolve("node", "localhost", 7946, found -> {}))
+                .isInstanceOf(OutOfMemoryError.class);
+        CompletableFuture<List<Address>> answer = new CompletableFuture<>();
+        resolver.resolve("node", "localhost", 7946, answer::complete);
+        assertThat(answer.get(20, TimeUnit.SECONDS)).contains(Address.loopback(7946));
         resolver.close();
     }
 
