@@ -298,7 +298,7 @@ final class Connection implements LoopHandler {
         loop.deadlines.set(alarm, System.nanoTime() + LINGER_NANOS);
     }
 
-    private void fail(CloseReason reason) {
+    void fail(CloseReason reason) {
         runner.counters.add(Counter.TCP_CONNECTIONS_FAILED, 1);
         discard();
         reportClosed(reason);

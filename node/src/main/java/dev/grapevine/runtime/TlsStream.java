@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.wire.ProcessSecret;
@@ -83,14 +84,20 @@ final class TlsStream {
         hasStarted = true;
         isBusy = true;
         connection.updateInterestOps();
-        SharedThreads.handshakes().execute(() -> {
-            if (!connection.isOpen()) return;
-            TlsHandshake running = handshake == null ? new TlsHandshake(settings.newEngine(), isDialed()) : handshake;
-            handshake = running;
-            ByteBuffer reply = running.step(received);
-            if (running.isComplete() && !settings.isTransparent()) running.identifyPeer(settings);
-            runner.loop.submit(() -> endStep(running, reply, received));
-        });
+        try {
+            SharedThreads.handshakes().execute(() -> step(received));
+        } catch (OutOfMemoryError e) { // the process's limit of threads, which must not end an event loop
+            connection.fail(CloseReason.OVERLOADED);
+        }
+    }
+
+    private void step(ByteBuffer received) {
+        if (!connection.isOpen()) return;
+        TlsHandshake running = handshake == null ? new TlsHandshake(settings.newEngine(), isDialed()) : handshake;
+        handshake = running;
+        ByteBuffer reply = running.step(received);
+        if (running.isComplete() && !settings.isTransparent()) running.identifyPeer(settings);
+        runner.loop.submit(() -> endStep(running, reply, received));
     }
 
     private void endStep(TlsHandshake stepped, ByteBuffer reply, ByteBuffer rest) {

@@ -29,10 +29,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.random.RandomGeneratorFactory;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -241,6 +244,26 @@ class EventLoopIT {
         perform(full, new Effect.OpenStream(1, driver.address(), 1_000_000_000));
         assertThat(mine.await(Input.StreamClosed.class).input())
                 .isEqualTo(new Input.StreamClosed(1, dev.grapevine.core.CloseReason.OVERLOADED));
+    }
+
+    @Test
+    void aHandshakeThatGetsNoThreadFailsOnlyItsStream() throws Exception {
+        ThreadPoolExecutor handshakes = (ThreadPoolExecutor) SharedThreads.handshakes();
+        ThreadFactory before = handshakes.getThreadFactory();
+        handshakes.setThreadFactory(work -> {
+            throw new OutOfMemoryError("unable to create native thread");
+        });
+        try {
+            ScriptedMachine machine = new ScriptedMachine();
+            SocketDriver driver = start(machine, settings().tls(SSLContext.getDefault()::createSSLEngine));
+            SocketDriver peer = start(new ScriptedMachine(), settings());
+            perform(driver, new Effect.OpenStream(1, peer.address(), 1_000_000_000));
+            assertThat(machine.await(Input.StreamClosed.class).input())
+                    .isEqualTo(new Input.StreamClosed(1, dev.grapevine.core.CloseReason.OVERLOADED));
+            assertThat(perform(driver)).isInstanceOf(Long.class);
+        } finally {
+            handshakes.setThreadFactory(before);
+        }
     }
 
     @Test
