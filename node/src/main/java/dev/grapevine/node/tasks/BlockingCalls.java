@@ -3,6 +3,7 @@ package dev.grapevine.node.tasks;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.SharedThreads;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +17,19 @@ public record BlockingCalls(String node, Driver driver, boolean isSimulated) {
 
     /** Starts a task. */
     public Call spawn(String purpose, Runnable task) {
-        if (!isSimulated) {
+        if (isSimulated) return runOnWorker(task);
+        try {
             Thread thread = SharedThreads.awaited(
                     Thread.ofPlatform().daemon().name(node + "-" + purpose).start(task));
             return thread::interrupt;
+        } catch (OutOfMemoryError e) { // the process's limit of threads; callers rely on the task to run
+            return runOnWorker(task);
         }
-        List<Thread> running = new ArrayList<>(1); // only during the task, since the thread goes on to other work
+    }
+
+    private Call runOnWorker(Runnable task) {
+        // Only during the task, since the thread goes on to other work.
+        List<Thread> running = Collections.synchronizedList(new ArrayList<>(1));
         driver.executor().execute(() -> {
             running.add(Thread.currentThread());
             try {
