@@ -249,6 +249,7 @@ class EventLoopIT {
     @Test
     void aHandshakeThatGetsNoThreadFailsOnlyItsStream() throws Exception {
         ThreadPoolExecutor handshakes = (ThreadPoolExecutor) SharedThreads.handshakes();
+        await().atMost(Duration.ofSeconds(20)).until(() -> handshakes.getPoolSize() == 0); // those of earlier tests
         ThreadFactory before = handshakes.getThreadFactory();
         handshakes.setThreadFactory(work -> {
             throw new OutOfMemoryError("unable to create native thread");
