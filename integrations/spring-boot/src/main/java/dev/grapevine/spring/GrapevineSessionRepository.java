@@ -99,8 +99,8 @@ final class GrapevineSessionRepository
     @Override
     public void deleteById(String id) {
         staleness.awaitReadable();
-        String key = settings.unsavedIds().get(id);
-        if (key == null) key = store.lastKeyOf(id);
+        String key = store.lastKeyOf(id); // first, since a new session gets its key only when it is saved
+        if (key == null) key = settings.unsavedIds().get(id);
         if (key != null && store.hasRoot(key))
             staleness.awaitVisible(BoundedStaleness.join(store.end(key, SessionStore.End.DELETED)));
     }

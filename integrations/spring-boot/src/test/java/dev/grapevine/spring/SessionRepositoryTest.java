@@ -262,6 +262,18 @@ class SessionRepositoryTest {
         assertThat(shop.apply(1).has(id)).isFalse();
     }
 
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aLogoutEndsASessionWhoseIdWasChangedBeforeItsFirstSave(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        GrapevineSession login = shop.apply(0).sessions.createSession();
+        login.setAttribute(PRINCIPAL_NAME_INDEX_NAME, "ann");
+        String id = login.changeSessionId(); // as Spring Security does at each login in WebFlux
+        shop.apply(0).sessions.save(login);
+        assertThat(shop.apply(1).has(id)).isTrue();
+        shop.apply(0).sessions.deleteById(id);
+        assertThat(shop.apply(1).has(id)).isFalse();
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void withDataDirectoriesSessionsOutlastAStopOfAllMembers(SimulatedCluster cluster) {
         cluster.simulateDisks();
