@@ -65,14 +65,17 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
         ProxyFactory proxy = new ProxyFactory(bean);
         proxy.setProxyTargetClass(true); // it may be injected by its class
         proxy.addAdvice((LocalCacheWarning.Connector) call -> {
-            if (call.getMethod().getName().equals("resetCaches")) clearOnAllMembers((CacheManager) bean);
+            if (call.getMethod().getName().equals("resetCaches")) {
+                clearOnAllMembers((CacheManager) bean);
+                return null;
+            }
             Object result = call.proceed();
             return result instanceof Cache cache ? connectOrWarn(cache) : result;
         });
         return proxy.getProxy(bean.getClass().getClassLoader());
     }
 
-    /** A manager resets its own caches, and not the connected ones that its proxy returns. */
+    /** In place of a manager's own reset, which is local, and drops caches that stay connected to the cluster. */
     private void clearOnAllMembers(CacheManager manager) {
         for (String name : manager.getCacheNames())
             if (manager.getCache(name) instanceof Cache cache)

@@ -339,6 +339,23 @@ class ClusterCacheIT {
     }
 
     @Test
+    void aResetKeepsTheConnectedCachesForTheNextOne() {
+        application.run(context -> {
+            CaffeineCacheManager manager = context.getBean(CaffeineCacheManager.class);
+            Cache prices = cache(context, "prices");
+            prices.putIfAbsent("apple", "1");
+
+            manager.resetCaches();
+
+            assertThat(prices.get("apple")).isNull();
+            assertThat(manager.getCacheNames()).as("for the next reset").contains("prices");
+            assertThat(cache(context, "prices"))
+                    .as("a replaced cache would keep its subscriptions and its timer")
+                    .isSameAs(prices);
+        });
+    }
+
+    @Test
     void aPutThatIsRolledBackIsNotCached() {
         application.run(context -> {
             Prices prices = context.getBean(Prices.class);
