@@ -61,24 +61,44 @@ final class CheckRunner implements AutoCloseable {
 
     /**
      * Runs a probe on another thread. A failure during a pause of the agent may be its own, so it is tried again.
+     * A probe that gets no thread fails, maybe before this returns, since a check without a result never runs again.
      *
      * @return cancels the probe, which kills a script
      */
     Runnable probe(CheckSpec spec, Consumer<CheckResult> onResult) {
         ExecutorService workers = spec.types().contains(CheckType.SCRIPT) ? scriptWorkers : networkWorkers;
-        Future<?> run = workers.submit(() -> {
+        Runnable task = () -> {
             try {
                 long pauses = clock.pauses();
-                CheckResult result = Probes.run(spec);
-                if (result.health() != Health.PASSING && clock.pauses() != pauses) result = Probes.run(spec);
+                CheckResult result = run(spec);
+                if (result.health() != Health.PASSING && clock.pauses() != pauses) result = run(spec);
                 if (!workers.isShutdown()) onResult.accept(result);
             } catch (InterruptedException closed) {
                 Thread.currentThread().interrupt();
             } catch (RuntimeException e) {
                 LOG.warn("cannot update a health check", e);
             }
-        });
-        return () -> run.cancel(true);
+        };
+        try {
+            Future<?> run = workers.submit(task);
+            return () -> run.cancel(true);
+        } catch (OutOfMemoryError e) {
+            onResult.accept(withoutThread(e));
+            return () -> {};
+        }
+    }
+
+    private static CheckResult run(CheckSpec spec) throws InterruptedException {
+        try {
+            return Probes.run(spec);
+        } catch (OutOfMemoryError e) {
+            return withoutThread(e);
+        }
+    }
+
+    /** The JVM exits if it runs out of heap, but not at the process's limit of threads. */
+    private static CheckResult withoutThread(OutOfMemoryError error) {
+        return new CheckResult(Health.CRITICAL, "cannot run the check: " + error.getMessage());
     }
 
     @Override
