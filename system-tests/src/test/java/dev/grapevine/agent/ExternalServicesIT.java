@@ -8,8 +8,12 @@ import dev.grapevine.Grapevine;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -47,6 +51,31 @@ class ExternalServicesIT {
         agents.put(b, DEREGISTER, "{'Node': 'rds/1'}");
         agents.awaitWithout(a, "/v1/catalog/nodes", "Rds");
         agents.awaitBody(a, "/v1/catalog/services", "{}");
+    }
+
+    @Test
+    void servicesThatAreRegisteredTogetherOnANewHostAllKeepTheirChecks() throws Exception {
+        Agent a = agents.startReady("a", Map.of());
+        try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (int host = 0; host < 20; host++) {
+                List<Future<?>> responses = new ArrayList<>();
+                for (int service = 0; service < 8; service++) {
+                    String body = """
+                            {'Node': 'rds-%1$d', 'Address': '192.0.2.7', 'Service': {'Service': 'db-%2$d'},
+                             'Check': {'Name': 'c%2$d', 'Status': 'critical', 'ServiceID': 'db-%2$d'}}""".formatted(host, service);
+                    responses.add(clients.submit(() -> {
+                        agents.put(a, REGISTER, body);
+                        return body;
+                    }));
+                }
+                for (Future<?> response : responses) response.get();
+            }
+        }
+        await().atMost(TestAgents.TIMEOUT)
+                .untilAsserted(() -> assertThat(agents.get(a, "/v1/health/state/critical")
+                                .body()
+                                .split("CheckID", -1))
+                        .hasSize(20 * 8 + 1));
     }
 
     @Test

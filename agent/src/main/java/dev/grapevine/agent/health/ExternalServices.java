@@ -50,14 +50,15 @@ public final class ExternalServices {
                     409,
                     host
                             + " is a member of the cluster: use /v1/agent/service/register at its own agent, or another Node");
-        boolean isKnown = hosts.host(host).isPresent();
         List<ExternalRecord> existing = hosts.recordsOf(host);
+        boolean isKnown = existing.stream().anyMatch(OfHost.class::isInstance);
         List<OfCheck> checks = registration.toChecks();
 
-        // Checks first, so that the service is never seen without them.
+        // Checks before the service, so that it is never seen without them.
         List<ExternalRecord> records = new ArrayList<>(checks);
         registration.toService().ifPresent(service -> records.add(new OfService(service)));
-        if (!isKnown || !Boolean.TRUE.equals(registration.skipNodeUpdate())) records.add(registration.toHost());
+        // The host first, or a concurrent registration would remove the other records as leftovers.
+        if (!isKnown || !Boolean.TRUE.equals(registration.skipNodeUpdate())) records.addFirst(registration.toHost());
         for (OfCheck check : checks)
             if (!check.serviceId().isEmpty()
                     && !hasService(records, check.serviceId())
