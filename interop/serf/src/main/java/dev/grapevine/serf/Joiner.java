@@ -192,6 +192,12 @@ final class Joiner {
         for (MemberTable.Entry entry : reaped) rememberAddress(entry.name, entry.address.address());
     }
 
+    /** Forgets a member that has left. Its address may soon belong to another cluster, which a join would merge. */
+    void onLeft(String name, @Nullable Address address) {
+        reconnectAddresses.remove(name);
+        reconnectAddresses.values().removeIf(known -> known.equals(address));
+    }
+
     /** Tries to reconnect to a random failed member or, less often if there is none, to a reaped one. */
     void reconnectTick() {
         List<MemberTable.Entry> failed = new ArrayList<>();

@@ -118,6 +118,7 @@ final class MemberTable {
         context.info("EventMember" + change.logName() + suffix + ": " + entry.name
                 + (logAddress ? " " + entry.address.address().host() : ""));
         context.coalescer.onMemberEvent(change, new SerfEvent.MemberChange(entry.snapshot(), evidence));
+        if (change == SerfEvent.MemberEventType.LEAVE) context.joiner.onLeft(entry.name, entry.address.address());
         context.joiner.checkIsolation();
     }
 
@@ -249,6 +250,7 @@ final class MemberTable {
     private boolean bufferIntent(String name, boolean leave, long lTime) {
         Intent buffered = intents.get(name);
         if (buffered != null && lTime <= buffered.lTime) return false;
+        if (leave) context.joiner.onLeft(name, null); // it may be known from the snapshot, or have been reaped
         intents.remove(name);
         intents.put(name, new Intent(leave, lTime, context.now()));
         if (intents.size() > MAX_INTENTS)

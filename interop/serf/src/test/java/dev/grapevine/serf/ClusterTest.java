@@ -8,6 +8,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.serf.TestCluster.Member;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.types.NodeAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -177,6 +178,44 @@ class ClusterTest {
         // On average, each node tries a reaped member every five minutes.
         assertThat(cluster.runUntil(900 * SECOND, () -> cluster.allSeeAlive(cluster.members)))
                 .isNotNegative();
+    }
+
+    @Test
+    void aSeedThatLeftForAnotherClusterIsNotFetchedBack() {
+        TestCluster cluster = new TestCluster(8);
+        cluster.grow(3);
+        cluster.run(10 * SECOND);
+        List<Member> staying = List.copyOf(cluster.members.subList(1, 3));
+        Member seed = cluster.members.get(0);
+        cluster.command(seed, new SerfCommand.Leave());
+        cluster.run(10 * SECOND);
+        cluster.kill(seed);
+        cluster.run(120 * SECOND); // until nobody gossips to it any more
+        Member moved = cluster.add(1);
+        Member stranger = cluster.add(9);
+        cluster.join(moved, stranger);
+        cluster.run(3600 * SECOND);
+        assertThat(cluster.allSeeAlive(staying)).isTrue();
+        assertThat(cluster.allSeeAlive(List.of(moved, stranger))).isTrue();
+    }
+
+    @Test
+    void aMemberOfTheSnapshotThatHasLeftSinceIsNotFetchedBack() {
+        TestCluster cluster = new TestCluster(9);
+        cluster.grow(2);
+        cluster.run(10 * SECOND);
+        Member stays = cluster.members.get(0);
+        Member leaves = cluster.members.get(1);
+        cluster.command(leaves, new SerfCommand.Leave());
+        cluster.run(10 * SECOND);
+        cluster.kill(leaves);
+        List<String> lines = List.of("alive: n1 " + stays.address, "alive: n2 " + leaves.address);
+        Member restarted = cluster.add(TestCluster.settings("n3", TestCluster.address(3))
+                .snapshot(Snapshot.replay(lines, false, new ArrayList<>())));
+        cluster.run(120 * SECOND);
+        cluster.add(TestCluster.settings("stranger", leaves.address));
+        cluster.run(3600 * SECOND);
+        assertThat(cluster.allSeeAlive(List.of(stays, restarted))).isTrue();
     }
 
     @Test
