@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -207,6 +208,21 @@ class RpcServerIT {
             for (int i = 0; i < 60_000 && !seen[0]; i++) client.call(new RpcRequest.Event("abc", payload, false));
             assertThat(seen[0]).isTrue();
             assertServes();
+        }
+    }
+
+    @Test
+    void aMonitorThatDoesNotReadDoesNotFloodTheLog() throws Exception {
+        try (RpcClient stalled = connect(open)) {
+            stalled.open(new RpcRequest.Monitor("warn"));
+            AtomicInteger warnings = new AtomicInteger();
+            agent.log().addMonitor((level, line) -> {
+                if (line.contains("Dropping logs")) warnings.incrementAndGet();
+            });
+            agent.log().warn("x".repeat(32 << 20)); // more than the socket buffers hold
+            for (int i = 0; i < 513; i++) agent.log().warn("agent: the last of these overflows the monitor's buffer");
+            for (int i = 0; i < 10; i++) timer.submit(() -> {}).get(); // the timer logs the warnings
+            assertThat(warnings).hasValue(1);
         }
     }
 
