@@ -107,6 +107,18 @@ class AgentReportingIT {
         assertThat(read(out)).isEqualTo("<157>agent: Serf agent starting\n<155>agent: two lines\n");
     }
 
+    @Test
+    void syslogResumesAfterLoggerHasExited(@TempDir Path folder) throws Exception {
+        Path out = folder.resolve("out");
+        try (Syslog syslog = Syslog.open(Syslog.code("local3"), List.of("/bin/sh", "-c", "head -n 1 >> " + out))) {
+            syslog.log(LogLevel.INFO, "agent: before");
+            SerfProcess.await("a later line", Duration.ofSeconds(30), () -> {
+                syslog.log(LogLevel.INFO, "agent: after");
+                return read(out).contains("after");
+            });
+        }
+    }
+
     private static String read(Path path) {
         try {
             return Files.readString(path);

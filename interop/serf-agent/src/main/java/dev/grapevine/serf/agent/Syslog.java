@@ -23,12 +23,14 @@ final class Syslog implements AutoCloseable {
     private static final int LOCAL0 = 16;
 
     private final int facility;
-    private final Process logger;
+    private final ProcessBuilder command;
     private final Worker worker = new Worker("syslog", MAX_QUEUED, () -> {});
+    private volatile Process logger;
 
-    private Syslog(int facility, Process logger) {
+    private Syslog(int facility, ProcessBuilder command) throws IOException {
         this.facility = facility;
-        this.logger = logger;
+        this.command = command;
+        this.logger = command.start();
     }
 
     /** Copies the agent's log to syslog; returns null if that is not enabled. */
@@ -75,8 +77,7 @@ final class Syslog implements AutoCloseable {
                     facility,
                     new ProcessBuilder(command)
                             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                            .redirectError(ProcessBuilder.Redirect.DISCARD)
-                            .start());
+                            .redirectError(ProcessBuilder.Redirect.DISCARD));
         } catch (IOException e) {
             throw new IOException("the program 'logger' (util-linux) is needed and cannot be run", e);
         }
@@ -104,6 +105,7 @@ final class Syslog implements AutoCloseable {
 
     private void write(String line) {
         try {
+            if (!logger.isAlive()) logger = command.start(); // it exits if it gets a line while syslog restarts
             logger.getOutputStream().write(line.getBytes(StandardCharsets.UTF_8));
             logger.getOutputStream().flush();
         } catch (IOException e) {
