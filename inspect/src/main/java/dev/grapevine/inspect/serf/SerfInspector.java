@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,7 @@ public final class SerfInspector implements SnapshotSource {
     private final @Nullable SerfRttEstimator rttEstimator;
     private InetSocketAddress source;
     private Map<String, SerfState.Member> known = Map.of();
-    private long clock; // the highest in the last responses
+    private final Map<String, Long> clocks = new HashMap<>(); // in the last response of each member
     private final Set<String> forgotten = new HashSet<>(); // known only to members that have since lost their state
 
     /**
@@ -208,17 +209,22 @@ public final class SerfInspector implements SnapshotSource {
     /** Keeps the members that nobody lists any more because the survivors have restarted. They have not left. */
     private Map<String, SerfState.Member> withForgotten(
             Map<String, SerfState.Member> listed, Responses<SerfState> responses) {
-        long latest = responses.byName().values().stream()
-                .mapToLong(SerfState::clock)
-                .max()
-                .orElse(clock);
-        if (latest < clock)
+        // The members' clocks differ, so only those of the same members can be compared.
+        long earlier = 0;
+        long latest = 0;
+        for (Map.Entry<String, SerfState> response : responses.byName().entrySet()) {
+            long clock = response.getValue().clock();
+            earlier = Math.max(earlier, clocks.getOrDefault(response.getKey(), 0L));
+            latest = Math.max(latest, clock);
+            clocks.put(response.getKey(), clock);
+        }
+        if (latest < earlier)
             known.forEach((name, member) -> {
                 if (!member.status().equals("left")) forgotten.add(name);
             });
-        clock = latest;
         forgotten.removeAll(listed.keySet());
         for (String name : forgotten) listed.put(name, complete(name, new SerfState.Member("unknown", null, Map.of())));
+        clocks.keySet().retainAll(listed.keySet());
         return listed;
     }
 

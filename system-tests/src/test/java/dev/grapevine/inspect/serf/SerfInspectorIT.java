@@ -12,6 +12,7 @@ import dev.grapevine.serf.memberlist.PushPull.NodeState;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.types.Bytes;
+import dev.grapevine.serf.wire.PushPullState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,10 +25,14 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests views that real agents hold only briefly, using stub servers with fixed responses. */
 @Timeout(60)
@@ -101,6 +106,35 @@ class SerfInspectorIT {
         }
     }
 
+    /** The test of TCP gives each member a clock of its own, so the highest depends on who is asked. */
+    @ParameterizedTest
+    @CsvSource({"100, a b", "1, a b gone"})
+    void aMemberThatNobodyListsIsKeptOnlyAfterARestart(long laterClock, String expected) throws Exception {
+        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        try (ServerSocket a = new ServerSocket(0, 100, loopback);
+                ServerSocket b = new ServerSocket(0, 100, loopback)) {
+            List<NodeState> members = List.of(alive("a", a), alive("b", b));
+            Map<String, Long> beforeReaping = Map.of("a", 1L, "b", 1L, "gone", 1L);
+            AtomicReference<PushPull> ofA = new AtomicReference<>(state(members, 100, beforeReaping));
+            AtomicReference<PushPull> ofB = new AtomicReference<>(state(members, 200, beforeReaping));
+            respond(a, ofA::get);
+            respond(b, ofB::get);
+            SerfInspector inspector = inspector(a);
+            assertThat(inspector.snapshot().members()).hasSize(3);
+
+            ofA.set(state(members, laterClock, Map.of("a", 1L, "b", 1L)));
+            ofB.set(new PushPull(false, List.of(), Bytes.EMPTY)); // as if it were not in the sample
+            assertThat(inspector.snapshot().members())
+                    .extracting(InspectionSnapshot.MemberInfo::name)
+                    .containsExactly(expected.split(" "));
+        }
+    }
+
+    private static PushPull state(List<NodeState> members, long clock, Map<String, Long> listedBySerf) {
+        Bytes serf = new PushPullState(clock, 0, 0, listedBySerf, List.of(), List.of()).encode();
+        return new PushPull(false, members, serf);
+    }
+
     private static NodeState suspect(NodeState node) {
         return new NodeState(node.name(), node.addr(), node.port(), null, 1, 1, null);
     }
@@ -111,12 +145,16 @@ class SerfInspectorIT {
     }
 
     private void respond(ServerSocket port, List<NodeState> members) {
-        Bytes state = new StreamCodec(wire, new Encryptor(keys, new SecureRandom()))
-                .encode(new PushPull(false, members, Bytes.EMPTY), false);
+        respond(port, () -> new PushPull(false, members, Bytes.EMPTY));
+    }
+
+    private void respond(ServerSocket port, Supplier<PushPull> state) {
+        StreamCodec codec = new StreamCodec(wire, new Encryptor(keys, new SecureRandom()));
         Thread.ofPlatform().daemon().start(() -> {
             while (!port.isClosed())
                 try (Socket client = port.accept()) {
-                    client.getOutputStream().write(state.array());
+                    Bytes response = codec.encode(state.get(), false);
+                    client.getOutputStream().write(response.array());
                     client.getInputStream().readAllBytes(); // closing earlier would reset the connection
                 } catch (IOException e) {
                     // Either the test is over, or the inspector reports the error.
