@@ -19,6 +19,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -117,6 +118,30 @@ class SerfInteropIT {
         SerfProcess.Result reachable = web.run(REAL, "reachability");
         assertThat(reachable.out()).contains("Successfully contacted all live nodes");
         assertThat(reachable.status()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Execution(ExecutionMode.CONCURRENT)
+    void aResponseHasAllThatItsHandlerPrints(SerfProcess.Kind kind) throws Exception {
+        // Opening /dev/stderr would truncate a file.
+        String script = "printf 'load '; printf 'of ' >/dev/stderr; echo $SERF_SELF_NAME";
+        SerfProcess agent = fixture.start(kind, "solo", "-event-handler=query:load=" + script);
+        expectResponses(agent, List.of("solo"), "load");
+    }
+
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void aProcessThatAHandlerLeavesBehindNeitherBlocksTheAgentNorLosesItsOutput(@TempDir Path folder) throws Exception {
+        Path go = folder.resolve("go");
+        Path done = folder.resolve("done");
+        String daemon =
+                "(while [ -d %s -a ! -e %s ]; do sleep 0.1; done; echo late && touch %s) &".formatted(folder, go, done);
+        SerfProcess agent = fixture.start(
+                SerfProcess.Kind.OURS, "solo", "-event-handler=query:load=" + daemon + " echo load of solo");
+        assertThat(agent.run(REAL, "query", "-timeout=8s", "load").out()).contains("load of solo");
+        Files.createFile(go);
+        SerfProcess.await("the daemon's write", Duration.ofSeconds(30), () -> Files.exists(done));
     }
 
     /** Expects an ack and a response from exactly these nodes, doubling the query timeout if a handler is slow. */

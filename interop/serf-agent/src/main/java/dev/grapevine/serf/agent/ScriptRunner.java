@@ -4,11 +4,8 @@ import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMember;
 import dev.grapevine.serf.types.Bytes;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScriptRunner implements AutoCloseable {
     private static final int MAX_QUEUED = 4_096;
-    private static final int MAX_OUTPUT_BYTES = 8 << 10;
 
     private final AgentLog log;
     private final ScheduledExecutorService timer;
@@ -64,22 +60,19 @@ final class ScriptRunner implements AutoCloseable {
     }
 
     private void invoke(String script, SerfEvent event, SerfAgent agent) {
-        Path output = null;
         try {
-            // Redirect to a file: a daemon started by the handler keeps its output open, so a pipe would never reach
-            // EOF.
-            output = Files.createTempFile("serf-handler", null);
-            ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", script)
-                    .redirectErrorStream(true)
-                    .redirectOutput(output.toFile());
+            ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", script).redirectErrorStream(true);
             environment(builder.environment(), agent.self(), event);
-            Process process = builder.start();
+            // The JDK closes the pipe of a process that exits, which would kill a daemon that the handler has started.
+            List<Process> pipeline = ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder("cat")));
+            Process process = pipeline.getFirst();
+            HandlerOutput output = HandlerOutput.read(pipeline.getLast());
             ScheduledFuture<?> slow = timer.schedule(
                     () -> log.warn("agent: Script '" + script + "' slow, execution exceeding 1s"), 1, TimeUnit.SECONDS);
             try {
                 Thread.startVirtualThread(() -> writeAndClose(process.getOutputStream(), stdin(event)));
                 int status = process.waitFor();
-                onExit(script, event, output, status, agent);
+                onExit(script, event, output.await(), status, agent);
             } finally {
                 slow.cancel(false);
             }
@@ -87,18 +80,12 @@ final class ScriptRunner implements AutoCloseable {
             Thread.currentThread().interrupt();
         } catch (IOException e) {
             log.error("agent: Error invoking script '" + script + "': " + e.getMessage());
-        } finally {
-            if (output != null) output.toFile().delete();
         }
     }
 
-    private void onExit(String script, SerfEvent event, Path output, int status, SerfAgent agent) throws IOException {
-        long total = Files.size(output);
-        byte[] tail;
-        try (InputStream in = Files.newInputStream(output)) {
-            in.skipNBytes(Math.max(0, total - MAX_OUTPUT_BYTES));
-            tail = in.readNBytes((int) Math.min(total, MAX_OUTPUT_BYTES));
-        }
+    private void onExit(String script, SerfEvent event, HandlerOutput.Tail output, int status, SerfAgent agent) {
+        long total = output.totalBytes();
+        byte[] tail = output.bytes();
         if (total > tail.length)
             log.warn("agent: Script '" + script + "' generated " + total + " bytes of output, truncated to "
                     + tail.length);
