@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Mass is conserved under message loss. The responder computes the flow that equalizes both sides, adds it, and
  * sends it back; a retried offer gets the same flow, so it is idempotent. The initiator subtracts the flow when the
- * reply arrives, whatever changed meanwhile. A node that joins during an epoch only adds to the sums.
+ * reply arrives, whatever changed meanwhile. A node that joins during an epoch takes part without mass until the next.
  *
  * <p>Counting nodes requires weight 1 on one node and 0 on all others. Every node starts as its own leader with a
  * random id. A node that learns of a smaller id drops its weight and follows that leader.
@@ -48,6 +48,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private static final int MAX_ATTEMPTS = 12;
     private static final int MAX_CACHED_REPLIES = 1024; // recent flows kept per aggregate, for retried offers
     private static final int MAX_PENDING_OFFERS = 8;
+    private static final long FIRST_EPOCH = 1;
     private static final int EARLY_DIVISOR = 3; // a first value still counts in the first third of an epoch
 
     private sealed interface Timer {
@@ -67,7 +68,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         @Nullable
         Double value;
 
-        boolean counted; // whether this node's value is included in this epoch
+        boolean mayAddValue; // in this epoch
         long epoch;
         int cycles;
         int sequence;
@@ -95,9 +96,18 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             max = Math.max(max, remote.max());
         }
 
-        /** Adds this node's value to the sums, like that of a node that joins during an epoch. */
+        /** Gives up this node's own mass, for an epoch that may have too few cycles left to spread it. */
+        void skipEpoch() {
+            mayAddValue = false;
+            leader = Long.MAX_VALUE;
+            mass = new Mass(0, 0, 0, 0, Histogram.EMPTY);
+            min = Double.POSITIVE_INFINITY;
+            max = Double.NEGATIVE_INFINITY;
+        }
+
+        /** Adds this node's value to the sums. */
         void addLocalValue(double localValue) {
-            counted = true;
+            mayAddValue = false;
             mass = mass.plus(Mass.of(localValue), 1);
             min = Math.min(min, localValue);
             max = Math.max(max, localValue);
@@ -110,6 +120,10 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
                 mass = mass.withWeight(0);
             }
             return remote.leader() == leader ? remote.mass() : remote.mass().withWeight(0);
+        }
+
+        long nextEpoch() {
+            return epoch + 1 & AggregateMessage.MAX_EPOCH;
         }
 
         boolean hasValues() {
@@ -220,7 +234,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         Aggregate existing = aggregates.get(name);
         if (existing != null) {
             existing.value = value;
-            if (!existing.counted && EARLY_DIVISOR * existing.cycles <= cyclesPerEpoch)
+            if (existing.mayAddValue && EARLY_DIVISOR * existing.cycles <= cyclesPerEpoch)
                 existing.addLocalValue(value); // enough cycles remain
             return;
         }
@@ -228,7 +242,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         if (aggregates.size() >= MAX_NAMES)
             throw new CommandRejectedException(
                     RejectionReason.LIMIT_EXCEEDED, "too many aggregates: the limit is " + MAX_NAMES + " aggregates");
-        begin(new Aggregate(name), value, 1);
+        begin(new Aggregate(name), value, FIRST_EPOCH);
     }
 
     private void begin(Aggregate aggregate, @Nullable Double value, long epoch) {
@@ -246,7 +260,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregate.epoch = epoch;
         aggregate.cycles = 0;
         aggregate.leader = random.nextLong() >>> 1;
-        aggregate.counted = false;
+        aggregate.mayAddValue = true;
         aggregate.mass = Mass.NO_VALUE.withWeight(1);
         aggregate.min = Double.POSITIVE_INFINITY;
         aggregate.max = Double.NEGATIVE_INFINITY;
@@ -275,8 +289,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     private void cycle(Aggregate aggregate, ProtocolContext context) {
         timers.set(new Timer.Cycle(aggregate), nowNanos + CYCLE_NANOS);
-        if (aggregate.cycles >= cyclesPerEpoch)
-            completeEpoch(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH);
+        if (aggregate.cycles >= cyclesPerEpoch) completeEpoch(aggregate, aggregate.nextEpoch());
         if (!aggregates.containsKey(aggregate.name)) return;
         aggregate.cycles++;
         for (Address peer : context.samplePeers(1)) offer(aggregate, peer);
@@ -309,12 +322,18 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             if (message.min() > message.max() || aggregates.size() >= MAX_NAMES) return;
             aggregate = new Aggregate(message.name());
             begin(aggregate, null, message.epoch());
+            if (message.epoch() != FIRST_EPOCH) aggregate.skipEpoch();
         }
         if (isNewer(aggregate.epoch, message.epoch())) {
             offer(aggregate, from); // the peer's epoch has ended; this offer moves it to ours
             return;
         }
-        if (isNewer(message.epoch(), aggregate.epoch)) completeEpoch(aggregate, message.epoch());
+        if (isNewer(message.epoch(), aggregate.epoch)) {
+            // Only a node that took part in the epoch before knows that this one has just begun.
+            boolean isNext = message.epoch() == aggregate.nextEpoch();
+            completeEpoch(aggregate, message.epoch());
+            if (!isNext) aggregate.skipEpoch();
+        }
         if (aggregates.containsKey(message.name())) respond(aggregate, from, message);
     }
 
