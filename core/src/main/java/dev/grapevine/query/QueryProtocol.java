@@ -301,16 +301,26 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         if (query == null) {
             query = new IncomingQuery(
                     context.nowNanos() + Math.min(request.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS));
+            if (incoming.size() >= MAX_INCOMING) evictIncoming();
             incoming.put(key, query);
             timers.set(new Timer.Expire(key), query.deadlineNanos + 1_000_000_000L);
-            if (incoming.size() > MAX_INCOMING)
-                timers.cancel(new Timer.Expire(incoming.pollFirstEntry().getKey()));
             effects.add(new Effect.Publish<>(new QueryReceived(
                     request.sender(), request.id(), request.name(), request.payload(), query.deadlineNanos)));
         }
         String returnPath = request.relay().isEmpty() ? request.sender() : request.relay();
         if (query.returnPaths.size() <= (ROUNDS - DIRECT_ROUNDS) * RELAYS) query.returnPaths.add(returnPath);
         sendResponse(key, query.response, returnPath, context, effects);
+    }
+
+    /** Forgets the oldest query that has a response, if any: the sender of one without would repeat it. */
+    private void evictIncoming() {
+        Key evicted = incoming.entrySet().stream()
+                .filter(entry -> entry.getValue().response != null)
+                .findFirst()
+                .orElse(incoming.firstEntry())
+                .getKey();
+        incoming.remove(evicted);
+        timers.cancel(new Timer.Expire(evicted));
     }
 
     private void respond(Key key, byte[] payload, ProtocolContext context, List<Effect<QueryMessage>> effects) {

@@ -116,6 +116,28 @@ class QueryProtocolTest {
         assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MAX_MESSAGES_PER_MEMBER);
     }
 
+    @Test
+    void aSlowQueryIsHandledOnceAndAnsweredWhileManyOthersPass() {
+        Cluster cluster = new Cluster(2);
+        cluster.responding = false;
+        Map<String, String> db = Map.of("role", "db");
+        Reply slow = cluster.net.submit(0, new QueryCommand.Start("backup", new byte[0], db, 600_000 * MS));
+        cluster.net.run(10 * MS);
+        long id = cluster.lastQueryId;
+        cluster.responding = true;
+        for (int i = 0; i < 1_500; i++) { // ten a second, past the slow query's second round
+            cluster.net.submit(0, new QueryCommand.Start("load", new byte[0], db, 120_000 * MS));
+            cluster.net.run(100 * MS);
+        }
+
+        assertThat(cluster.net.events())
+                .filteredOn(published -> published.event() instanceof QueryReceived query && query.id() == id)
+                .hasSize(1);
+        assertThat(cluster.respond(1, id, new byte[1]).rejection()).isNull();
+        cluster.net.run(10 * MS);
+        assertThat(((QueryProtocol.Result) slow.result()).missing()).isEmpty();
+    }
+
     @ParameterizedTest(name = "{0} members: {1} ms")
     @CsvSource({"1, 3200", "9, 3200", "10, 6400", "99, 6400", "100, 9600", "1000, 12800"})
     void theDefaultTimeoutGrowsWithTheClusterSize(int members, long millis) {
