@@ -232,6 +232,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         OutgoingQuery query = running.get(id);
         if (query == null) return;
         long remainingNanos = query.deadlineNanos - context.nowNanos();
+        if (remainingNanos <= 0) return; // after a pause; the deadline's timer is due too
         String self = context.self().name();
         Request request = new Request(
                 id,

@@ -138,6 +138,20 @@ class QueryProtocolTest {
         assertThat(((QueryProtocol.Result) slow.result()).missing()).isEmpty();
     }
 
+    @Test
+    void aSenderThatIsPausedPastTheDeadlineEndsTheQuery() {
+        Cluster cluster = new Cluster(2);
+        cluster.responding = false;
+        Reply reply = cluster.start(Map.of());
+        cluster.net.run(10 * MS);
+        long messages = cluster.net.messages();
+        cluster.net.pause(0, 5_000 * MS);
+        cluster.net.run(6_000 * MS);
+
+        assertThat(((QueryProtocol.Result) reply.result()).missing()).containsExactly("n0", "n1");
+        assertThat(cluster.net.messages()).isEqualTo(messages);
+    }
+
     @ParameterizedTest(name = "{0} members: {1} ms")
     @CsvSource({"1, 3200", "9, 3200", "10, 6400", "99, 6400", "100, 9600", "1000, 12800"})
     void theDefaultTimeoutGrowsWithTheClusterSize(int members, long millis) {
