@@ -30,7 +30,8 @@ public interface RpcMethod<Q, R> {
      * fails with {@code BUSY}. A request sent from within a handler does not queue behind the requests that led to it, so
      * handlers may wait for requests back to their callers.
      *
-     * @throws RejectedException if a handler with this name is already registered
+     * @throws RejectedException if a handler with this name is already registered, or with a {@link
+     *     Grapevine.Builder#partialView}
      */
     Subscription onRequest(Consumer<? super Request<Q, R>> handler);
 

@@ -11,7 +11,6 @@ import dev.grapevine.Keyring;
 import dev.grapevine.LeaveResult;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Query;
-import dev.grapevine.RejectedException;
 import dev.grapevine.ReplicatedState;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
@@ -24,7 +23,6 @@ import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.coordinates.engine.CoordinateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
-import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -541,6 +539,7 @@ final class LocalNode implements Grapevine {
     public <Q, R> Query<Q, R> query(String name, Codec<Q> requests, Codec<R> responses) {
         return new LocalQuery<>(
                 driver,
+                members,
                 listeners,
                 name,
                 new CheckedCodec<>(requests, "query", name, decodingFailures),
@@ -553,9 +552,7 @@ final class LocalNode implements Grapevine {
     public Ring ring(String name, RingOptions options) {
         Objects.requireNonNull(options, "options must not be null");
         Arguments.ringName(name);
-        if (machine.membership().hasPartialView())
-            throw new RejectedException(
-                    RejectionReason.UNSUPPORTED, "rings need the full member list and cannot be used with partialView");
+        members.requireFull("rings");
         return rings.open(name, options);
     }
 

@@ -422,6 +422,17 @@ class ErrorRuleTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    void aPartialViewRejectsHandlers(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("partial-" + index).partialView());
+        Grapevine node = cluster.add();
+        node.services(); // registers a handler of the node's own
+
+        assertThat(outcome(() -> method(node).onRequest(request -> {}))).isEqualTo(thrown(UNSUPPORTED));
+        assertThat(outcome(() -> node.query("q", Codec.BYTES, Codec.BYTES).onRequest(request -> {})))
+                .isEqualTo(thrown(UNSUPPORTED));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
     void eachStateHasItsReason(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);
         assertThat(outcome(() -> method(node).request("nobody", EMPTY))).isEqualTo(fails(UNKNOWN_MEMBER));

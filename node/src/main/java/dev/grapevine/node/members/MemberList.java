@@ -1,5 +1,7 @@
 package dev.grapevine.node.members;
 
+import dev.grapevine.RejectedException;
+import dev.grapevine.core.RejectionReason;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
@@ -54,6 +56,18 @@ public final class MemberList {
     /** Returns this node's name. */
     public String self() {
         return self;
+    }
+
+    public boolean isPartial() {
+        return machine.membership().hasPartialView();
+    }
+
+    /** Throws {@link RejectedException} with a partial view. */
+    public void requireFull(String features) {
+        if (isPartial())
+            throw new RejectedException(
+                    RejectionReason.UNSUPPORTED,
+                    features + " need the full member list and cannot be used with partialView");
     }
 
     public List<Member> all() {

@@ -7,6 +7,7 @@ import dev.grapevine.Subscription;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.node.codec.CheckedCodec;
 import dev.grapevine.node.listeners.ListenerRegistry;
+import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryProtocol;
@@ -31,6 +32,7 @@ import java.util.function.LongConsumer;
  */
 public record LocalQuery<Q, R>(
         Driver driver,
+        MemberList members,
         ListenerRegistry listeners,
         String name,
         CheckedCodec<Q> requests,
@@ -47,6 +49,7 @@ public record LocalQuery<Q, R>(
         Objects.requireNonNull(listener, "listener must not be null");
         Objects.requireNonNull(onLost, "onLost must not be null");
         Waits.throwIfClosed(driver, "register handler " + name);
+        members.requireFull("queries");
         return listeners.add(
                 QueryReceived.class,
                 received -> received.name().equals(name),
@@ -61,14 +64,14 @@ public record LocalQuery<Q, R>(
         Map<String, String> filter = new LinkedHashMap<>(tags);
         filter.put(key, value);
         QueryProtocol.checkTags(filter);
-        return new LocalQuery<>(driver, listeners, name, requests, responses, filter, timeout);
+        return new LocalQuery<>(driver, members, listeners, name, requests, responses, filter, timeout);
     }
 
     @Override
     public Query<Q, R> timeout(Duration timeout) {
         if (!timeout.isPositive()) throw new IllegalArgumentException("timeout must be positive: " + timeout);
         QueryProtocol.checkTimeout(Waits.toNanos(timeout));
-        return new LocalQuery<>(driver, listeners, name, requests, responses, tags, timeout);
+        return new LocalQuery<>(driver, members, listeners, name, requests, responses, tags, timeout);
     }
 
     @Override

@@ -52,12 +52,13 @@ public final class Readiness {
 
     /** Answers the others, and follows the health of this node. */
     public void start(HealthMonitor monitor, Executor executor) {
-        isAble.onRequest(request -> {
-            NodeHealth health = monitor.health();
-            request.respond(String.valueOf(health.isReady()
-                    && !isDisabled(health)
-                    && request.value().equals(services.get().firstName())));
-        });
+        if (!memberList.isPartial())
+            isAble.onRequest(request -> {
+                NodeHealth health = monitor.health();
+                request.respond(String.valueOf(health.isReady()
+                        && !isDisabled(health)
+                        && request.value().equals(services.get().firstName())));
+            });
         monitor.start(health -> onSecond(health, executor));
     }
 

@@ -45,6 +45,7 @@ public final class LocalRpc implements Rpc {
 
     private final Driver driver;
 
+    private final MemberList members;
     private final RingRegistry rings;
     private final LocalMeters meters;
     private final Spans spans;
@@ -71,6 +72,7 @@ public final class LocalRpc implements Rpc {
         this.incoming = new RequestBudget(2 * bufferBytes, INCOMING_OVERHEAD_BYTES);
         this.driver = driver;
 
+        this.members = members;
         this.rings = rings;
         this.meters = meters;
         this.spans = spans;
@@ -179,6 +181,7 @@ public final class LocalRpc implements Rpc {
     Subscription register(String name, ConcurrencyLimit limit, Consumer<IncomingCall> consumer) {
         RpcHandler handler = new RpcHandler(driver, rings, meters, shed, incoming, limit, consumer);
         Waits.throwIfClosed(driver, "register handler " + name);
+        members.requireFull("requests");
         if (handlers.putIfAbsent(name, handler) != null)
             throw new RejectedException(RejectionReason.CONFLICT, "a handler named " + name + " is already registered");
         driver.post(new RpcCommand.SetHandler(name, true));

@@ -66,6 +66,7 @@ final class ServiceReaper {
 
     /** Registers the RPC handler that reports the age of a member's failure. */
     void registerHandler() {
+        if (memberList.isPartial()) return;
         try {
             failureAge.onRequest(request -> request.respond(failedMillis(request.value())));
         } catch (RejectedException e) {
