@@ -2,6 +2,7 @@ package dev.grapevine.coordination;
 
 import static dev.grapevine.coordination.Groups.group;
 import static dev.grapevine.coordination.Groups.start;
+import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 
 /** Jobs' records and reservations pass from one epoch to the next through a majority of the three voters. */
 class RecordsWithoutArbiterTest {
+    private static final Schedule DAILY = Schedule.fixedRate(ofDays(1));
+
     /** Cuts everybody off from everybody until all have given up their places, and heals that along with an earlier fault. */
     private static void isolateAllAndHeal(SimulatedCluster cluster, Fault earlier) {
         List<Fault> faults =
@@ -64,6 +67,33 @@ class RecordsWithoutArbiterTest {
         CompletableFuture<Lease> waiting = reserveWithout(cluster, 3);
         isolateAllAndHeal(cluster, first);
         assertOnlyOtherLocksAreFree(cluster, waiting);
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 1)
+    @Tag("slow")
+    void aMemberThatHasMissedAResumptionDoesNotBringThePauseBack(SimulatedCluster cluster) {
+        start(cluster);
+        Jobs jobs = group(cluster, 0).jobs();
+        List<String> names = List.of("a", "b", "c", "d"); // so that no member is among the first owners of all
+        for (String name : names) jobs.schedule(name, DAILY, run -> {});
+        for (String name : names) jobs.pause(name).join();
+        Fault away = cluster.partition(4);
+        cluster.runFor(ofSeconds(10));
+        for (String name : names) jobs.resume(name).join();
+        away.heal();
+        cluster.runFor(ofSeconds(10));
+
+        passDays(cluster, 36);
+
+        assertThat(jobs.list()).hasSize(4).noneMatch(JobStatus::isPaused);
+    }
+
+    /** Takes steps that are shorter than {@code maxSeparation}. */
+    private static void passDays(SimulatedCluster cluster, int days) {
+        for (int day = 0; day < days; day += 3) {
+            cluster.skip(ofDays(3));
+            cluster.runFor(ofSeconds(15));
+        }
     }
 
     /** Reserves a lock once a member that is cut off has lost its place, and lets that member wait for the lock. */

@@ -38,9 +38,9 @@ public record JobControl(boolean isPaused, long resumed, long triggered, byte[] 
         return new JobControl(isPaused, resumed, triggered, Headers.NONE, cancelled);
     }
 
-    /** Returns for how long members keep it. */
+    /** Returns for how long members keep it. A resumption lasts as long as the pause, which a member may still have. */
     long retentionNanos() {
-        return isPaused ? Register.FOREVER_NANOS : JobRecord.RETENTION_NANOS;
+        return isPaused || resumed > 0 ? Register.FOREVER_NANOS : JobRecord.RETENTION_NANOS;
     }
 
     JobControl after(Action action, byte[] headers, JobRecord record, long now) {
