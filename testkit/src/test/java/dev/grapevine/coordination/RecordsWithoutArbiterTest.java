@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 /** Jobs' records and reservations pass from one epoch to the next through a majority of the three voters. */
 class RecordsWithoutArbiterTest {
     private static final Schedule DAILY = Schedule.fixedRate(ofDays(1));
+    private static final JobOptions RETRY_IN_AN_HOUR = JobOptions.DEFAULT.withRetries(1, ofHours(1));
 
     /** Cuts everybody off from everybody until all have given up their places, and heals that along with an earlier fault. */
     private static void isolateAllAndHeal(SimulatedCluster cluster, Fault earlier) {
@@ -86,6 +87,33 @@ class RecordsWithoutArbiterTest {
         passDays(cluster, 36);
 
         assertThat(jobs.list()).hasSize(4).noneMatch(JobStatus::isPaused);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    @Tag("slow")
+    void aPauseOfOverAMonthHoldsRetriesBack(SimulatedCluster cluster) {
+        List<JobRun> runs = new ArrayList<>();
+        cluster.deploy(node -> group(node).jobs().schedule("j", DAILY, RETRY_IN_AN_HOUR, run -> {
+            runs.add(run);
+            if (run.attempt() == 1) throw new IllegalStateException("the database is down");
+        }));
+        start(cluster);
+        Jobs jobs = group(cluster, 0).jobs();
+        jobs.trigger("j").join();
+        cluster.runFor(ofSeconds(2));
+        Instant firstPaused = DAILY.next(runs.getFirst().scheduledTime()).orElseThrow();
+        jobs.pause("j").join();
+
+        passDays(cluster, 36);
+        assertThat(runs).hasSize(1);
+        jobs.resume("j").join();
+        cluster.runFor(ofSeconds(5));
+
+        assertThat(runs).extracting(JobRun::attempt).containsExactly(1, 2);
+        assertThat(jobs.list().getFirst().runs())
+                .as("the first occurrence of the pause is recorded as skipped")
+                .anyMatch(run -> run.outcome() == JobStatus.Outcome.SKIPPED
+                        && run.scheduledTime().equals(firstPaused));
     }
 
     /** Takes steps that are shorter than {@code maxSeparation}. */

@@ -266,7 +266,7 @@ public final class JobMachine {
             JobRecord.Attempt lost = record.attempts().getFirst();
             listener.onOutcome(lost, lost.durationMillis() * NANOS_PER_MILLI);
         }
-        if (stored.next() <= Math.min(record.cursor(), control.resumed()))
+        if (stored.next() <= record.cursor() && (control.isPaused() || stored.next() <= control.resumed()))
             record = skip(record, stored.next(), "it was paused", now);
         if (control.isPaused()) return record;
         JobRecord onTime = policy.dropMisfires(record, now);

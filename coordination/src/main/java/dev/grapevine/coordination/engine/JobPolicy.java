@@ -29,6 +29,10 @@ public record JobPolicy(
     /** A clock that goes back further has been corrected, and the schedule follows it, as in cron(8). */
     static final long MAX_CLOCK_STEP = Duration.ofHours(3).toMillis();
 
+    /** A longer pause is recorded in parts, or the record would expire with the retries that it holds back. */
+    private static final long MAX_UNRECORDED_PAUSE =
+            Duration.ofNanos(JobRecord.RETENTION_NANOS / 2).toMillis();
+
     private static final int MAX_BACKOFF_FACTOR = 64;
 
     /** What becomes of occurrences that are later than the threshold. */
@@ -59,6 +63,7 @@ public record JobPolicy(
 
     private static long cursor(JobRecord record, JobControl control, long now) {
         if (record.cursor() > now + MAX_CLOCK_STEP) return now;
+        if (control.isPaused() && record.next() < now - MAX_UNRECORDED_PAUSE) return now;
         return control.resumed() > now + MAX_CLOCK_STEP
                 ? record.cursor()
                 : Math.max(record.cursor(), control.resumed());
