@@ -269,6 +269,40 @@ class ManagementWritesTest {
                 .doesNotContain(NEW.base64(), new String(NEW.bytes(), StandardCharsets.ISO_8859_1));
     }
 
+    @Test
+    @Tag("slow")
+    void aSecondRotationSurvivesARestartWithTheKeyOfTheFirst(@TempDir Path data) {
+        Key third = new Key("03".repeat(32));
+        Key fromOutside = new Key("04".repeat(32));
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            Key[] configured = {OLD};
+            grow(
+                    cluster,
+                    2,
+                    i -> writable(i).dataDirectory(data.resolve("node-" + i)).encryptionKey(configured[0].bytes()));
+            rotate(cluster.node(0), OLD, NEW);
+            configured[0] = NEW;
+            rotate(cluster.node(0), NEW, third);
+
+            for (Key retired : List.of(NEW, OLD)) {
+                configured[0] = retired;
+                cluster.restart(1);
+                assertThat(cluster.node(1).keyring().keys()).containsExactly(third.bytes());
+                cluster.awaitJoined();
+            }
+
+            configured[0] = fromOutside;
+            cluster.restart(1);
+            assertThat(cluster.node(1).keyring().keys()).containsExactly(fromOutside.bytes());
+        }
+    }
+
+    private static void rotate(Grapevine asked, Key from, Key to) {
+        assertDone(ask(asked, new InstallKey(to, Mode.IF_SAFE)));
+        assertDone(ask(asked, new UseKey(to.fingerprint(), Mode.IF_SAFE)));
+        assertDone(ask(asked, new RemoveKey(from.fingerprint(), Mode.IF_SAFE)));
+    }
+
     /** Allowing writes in an outage takes a restart, after which the node knows the lost members only from its disk. */
     @Test
     void aRestartedSurvivorCanRemoveTheMembersOfItsDataDirectory(@TempDir Path data) {

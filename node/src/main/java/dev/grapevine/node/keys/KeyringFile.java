@@ -10,12 +10,17 @@ import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Collectors;
+import java.util.Set;
 
-/** The keys that an operator has rotated to, in the data directory. They replace the configured ones at a start, unless the configuration has got another primary key since. */
+/**
+ * The keys that an operator has rotated to, in the data directory. They replace the configured ones at a start if those
+ * are older: if their primary key was configured at the time of a rotation, or a rotation has retired it.
+ */
 public final class KeyringFile {
+    private static final String HEADER_PREFIX = "# replaces the configured key ";
 
     private final Path file;
     private final EncryptionKeys configured;
@@ -24,8 +29,11 @@ public final class KeyringFile {
     public KeyringFile(Path directory, EncryptionKeys configured) {
         this.file = directory.toAbsolutePath().resolve("keyring");
         this.configured = configured;
-        this.header =
-                "# replaces the configured key " + Key.of(configured.encoded().getFirst());
+        this.header = headerOf(configured);
+    }
+
+    private static String headerOf(EncryptionKeys replaced) {
+        return HEADER_PREFIX + Key.of(replaced.encoded().getFirst());
     }
 
     /** Returns the keys to start with. */
@@ -33,8 +41,7 @@ public final class KeyringFile {
         if (!Files.exists(file)) return configured;
         try {
             List<String> lines = Files.readAllLines(file);
-            if (lines.stream().allMatch(line -> line.startsWith("#"))
-                    || !lines.getFirst().equals(header)) {
+            if (lines.stream().allMatch(line -> line.startsWith("#")) || !lines.contains(header)) {
                 LOG.info("ignoring the keys in {}: the configured primary key has changed", file);
                 return configured;
             }
@@ -55,12 +62,14 @@ public final class KeyringFile {
         }
     }
 
-    public void store(EncryptionKeys keys) throws IOException {
-        PrivateFile.write(
-                file,
-                keys.encoded().stream()
-                        .map(key -> Key.of(key).base64())
-                        .collect(Collectors.joining("\n", header + "\n", "\n")));
+    /** Stores a change. The configuration may have got the primary key of {@code before} since this process started. */
+    public void store(EncryptionKeys before, EncryptionKeys after) throws IOException {
+        Set<String> lines = new LinkedHashSet<>(List.of(header));
+        if (Files.exists(file))
+            for (String line : Files.readAllLines(file)) if (line.startsWith(HEADER_PREFIX)) lines.add(line);
+        if (!headerOf(before).equals(headerOf(after))) lines.add(headerOf(before));
+        for (byte[] key : after.encoded()) lines.add(Key.of(key).base64());
+        PrivateFile.write(file, String.join("\n", lines) + "\n");
         try (FileChannel directory = FileChannel.open(Objects.requireNonNull(file.getParent()))) {
             directory.force(true);
         }

@@ -105,8 +105,9 @@ record KeyRotation(
     }
 
     private void store(UnaryOperator<EncryptionKeys> change) {
+        EncryptionKeys before = EncryptionKeys.ofAll(keyring.keys());
         try {
-            if (file != null) file.store(change.apply(EncryptionKeys.ofAll(keyring.keys())));
+            if (file != null) file.store(before, change.apply(before));
         } catch (IOException e) {
             throw ManagementException.refused("cannot store its keys: " + e);
         }
