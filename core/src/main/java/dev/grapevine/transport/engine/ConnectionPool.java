@@ -154,9 +154,10 @@ final class ConnectionPool {
         return ready;
     }
 
-    /** Uses new connections from now on, because each keeps the key that it started with. The old ones idle out. */
-    void rotate() {
-        byPeer.values().removeIf(PooledConnection::isReady);
+    /** Switches the connections to members to the primary key. A tool may not have that key. */
+    void clearKeyIds() {
+        for (PooledConnection connection : readyConnections())
+            if (connection.peer() instanceof Address peer && context.isLiveMember(peer)) connection.clearKeyIds();
     }
 
     /** Offers a connection on which a peer has sent something for the way back. */

@@ -75,7 +75,7 @@ final class PacketSender {
     void onKeyChanged() {
         sessions.clearKeyIds();
         otherSessions.clearKeyIds();
-        pool.rotate();
+        pool.clearKeyIds();
     }
 
     void markValidated(Address address) {

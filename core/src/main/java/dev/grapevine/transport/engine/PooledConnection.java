@@ -115,6 +115,10 @@ final class PooledConnection implements Stream.Handler {
 
     // ---- sending
 
+    void clearKeyIds() {
+        if (stream != null) stream.session.clearKeyIds();
+    }
+
     long backlogBytes() {
         return queuedBytes + (stream == null ? 0 : stream.writtenBytes - Math.max(drainedEnd, ackedEnd));
     }

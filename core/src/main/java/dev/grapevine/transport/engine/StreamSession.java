@@ -30,7 +30,7 @@ public final class StreamSession {
     private final MessageDigest transcript = Hash.sha256();
     private boolean hasHello; // of the peer
     private long sessionId;
-    private int keyId = -1;
+    private List<Integer> peerKeyIds = List.of();
     private @Nullable String name; // null without TLS
     private String peerName = "";
     private long sent;
@@ -57,6 +57,11 @@ public final class StreamSession {
     /** Returns whether packets may be sent. That takes the peer's hello and, for a client with a key, its first packet. */
     public boolean isReady() {
         return hasHello && (!isClient || !envelope.isEncrypted() || received > 0);
+    }
+
+    /** Like {@link UdpSessions#clearKeyIds}: the peer has the primary key by now, even if its hello predates that. */
+    void clearKeyIds() {
+        peerKeyIds = List.of();
     }
 
     Protection protection() {
@@ -116,8 +121,9 @@ public final class StreamSession {
             if (!isClient) Wire.i64(hello); // the nonce
             List<Integer> ids = new ArrayList<>();
             while (hello.hasRemaining()) ids.add(Wire.u8(hello));
-            keyId = envelope.commonKeyId(ids);
-            if (!ids.contains(keyId)) throw new MalformedPacketException(Reason.UNKNOWN_KEY, hello.position());
+            if (!ids.contains(envelope.commonKeyId(ids)))
+                throw new MalformedPacketException(Reason.UNKNOWN_KEY, hello.position());
+            peerKeyIds = ids;
         }
         if (name != null) {
             Fields fields = Fields.reader(hello);
@@ -149,6 +155,7 @@ public final class StreamSession {
         ByteBuffer frame = effects.buffer(FrameDecoder.HEADER_BYTES + length);
         envelope.beginPacket(frame.position(FrameDecoder.HEADER_BYTES));
         for (Encodable message : messages) message.encode(frame);
+        int keyId = envelope.commonKeyId(peerKeyIds);
         envelope.finishPacket(
                 frame, FrameDecoder.HEADER_BYTES, Binding.STREAM, false, bindingOf(sent++, isClient), keyId);
         return frame.putInt(0, frame.position() - FrameDecoder.HEADER_BYTES).flip();
@@ -157,7 +164,6 @@ public final class StreamSession {
     /** Decrypts the peer's next packet; see {@link Envelope#body(ByteBuffer, long)}. */
     public ByteBuffer decode(ByteBuffer packet) {
         ByteBuffer body = envelope.body(packet, bindingOf(received, !isClient));
-        if (!isClient && received == 0 && envelope.isEncrypted()) keyId = envelope.keyId(packet);
         received++;
         return body;
     }
