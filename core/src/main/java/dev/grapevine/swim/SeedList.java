@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
@@ -27,12 +28,19 @@ final class SeedList {
         int receiver; // the name tag of a known peer, whose address may be another's by now; otherwise 0
         int attempts;
         boolean wasReached;
-        boolean responded; // set only with a partial view
+
+        @Nullable
+        Address responder; // set only with a partial view
 
         Seed(boolean configured, SeedName name) {
             this.configured = configured;
             this.name = name;
             addresses = name.literal();
+        }
+
+        /** A name that has lost the address which responded may stand for a new process, which knows nobody. */
+        boolean hasResponded() {
+            return responder != null && addresses.contains(responder);
         }
 
         boolean hasHostAndPortOf(SeedName other) {
@@ -72,9 +80,9 @@ final class SeedList {
 
     // ---- partial views only ----
 
-    /** Records a packet from this address. A node with a partial view stops retrying that seed. */
+    /** Records a packet from this address. A node with a partial view stops contacting that seed. */
     void onPacketFrom(Address address) {
-        for (Seed seed : seeds) if (seed.addresses.contains(address)) seed.responded = true;
+        for (Seed seed : seeds) if (seed.addresses.contains(address)) seed.responder = address;
         provided.onPacketFrom(address);
     }
 
@@ -82,7 +90,7 @@ final class SeedList {
     void retryAll() {
         provided.retryAll();
         for (int i = 0; i < seeds.size(); i++) {
-            seeds.get(i).responded = false;
+            seeds.get(i).responder = null;
             context.timers.set(
                     new Timer.SeedDue(i), context.nowNanos + context.jittered(context.settings.seedRetryNanos()));
         }
@@ -237,7 +245,8 @@ final class SeedList {
 
     void onRetryDue(int index) {
         Seed seed = seeds.get(index);
-        if (seed.responded || !seed.configured && seed.attempts >= FAST_ATTEMPTS && context.table.live() > 1) return;
+        if (seed.hasResponded() && !seed.name.needsResolving()) return;
+        if (!seed.configured && seed.attempts >= FAST_ATTEMPTS && context.table.live() > 1) return;
         // A name is resolved before each contact: its old addresses may belong to another application by now.
         if (seed.name.needsResolving())
             context.effects.add(new Membership.Effect.Resolve(seed.name.host(), seed.name.port()));
@@ -291,7 +300,7 @@ final class SeedList {
         for (Seed seed : seeds) {
             if (!seed.name.equals(name)) continue;
             seed.addresses = sorted;
-            contact(seed);
+            if (!seed.hasResponded()) contact(seed);
         }
     }
 

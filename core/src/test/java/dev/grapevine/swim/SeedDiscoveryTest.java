@@ -125,6 +125,25 @@ class SeedDiscoveryTest {
     }
 
     @Test
+    void aPartialViewFindsASeedThatWasReplacedUnderItsName() {
+        DrivenNode partial = new DrivenNode(member(0), LAN.withPartialView());
+        partial.command(new MemberCommand.Join(List.of(HOST + ":" + PORT)));
+        partial.handle(new Input.Resolved(HOST, PORT, List.of(address(1))));
+        partial.receive(address(1), new Message.Overlay(member(1), new HyParView.Message.NeighborReply(true)));
+        partial.receive(address(2), new Message.Overlay(member(2), new HyParView.Message.Neighbor(true)));
+        partial.receive(address(1), new Message.Overlay(member(1), new HyParView.Message.Disconnect()));
+        partial.runFor(100 * INTERVAL);
+        partial.effects.clear();
+
+        partial.runUntil(n -> !n.effects(Effect.Resolve.class).isEmpty());
+        partial.handle(new Input.Resolved(HOST, PORT, List.of(address(1), address(3))));
+        assertThat(partial.sent(Message.Join.class)).isEmpty(); // each join displaces a neighbor
+
+        partial.handle(new Input.Resolved(HOST, PORT, List.of(address(4))));
+        assertThat(partial.sentTo(address(4), Message.Join.class)).hasSize(1);
+    }
+
+    @Test
     void aLostNeighborIsAskedAgainSoThatAPartitionHealsWithoutSeeds() {
         DrivenNode lone = new DrivenNode(member(0), LAN.withPartialView());
         lone.silence(1);
