@@ -81,8 +81,9 @@ final class LocalMember {
      * the advertised address has disappeared, it switches to the one with the longest common prefix immediately.
      */
     void setListenAddresses(List<Address> interfaces, List<Address> preferred) {
+        boolean wasSetByApplication = isAddressSetByApplication();
         this.interfaces = interfaces;
-        if (interfaces.isEmpty()) return;
+        if (interfaces.isEmpty() || wasSetByApplication && isAddressSetByApplication()) return;
         Member self = context.self.member;
         Address address = self.address();
         if (!interfaces.contains(address)) addressConfirmed = false;
@@ -101,6 +102,11 @@ final class LocalMember {
             alternateConfirmed = false;
         }
         moveTo(address, alternate);
+    }
+
+    /** This node itself chooses only among its listen addresses. Any other, as that of a port mapping, must stay. */
+    private boolean isAddressSetByApplication() {
+        return !interfaces.isEmpty() && !interfaces.contains(context.self.member.address());
     }
 
     private Address closestTo(Address lost) {
@@ -128,6 +134,7 @@ final class LocalMember {
             if (local.withPort(0).equals(peer.address().withPort(0))) return;
         observedAddress = address;
         if (!interfaces.contains(address)) return; // the packet went through a NAT
+        if (isAddressSetByApplication()) return;
         Member self = context.self.member;
         boolean isOtherFamily = address.v6() != self.address().v6();
         if (!addressConfirmed) {

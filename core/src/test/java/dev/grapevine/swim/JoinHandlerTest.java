@@ -209,6 +209,27 @@ class JoinHandlerTest {
     }
 
     @Test
+    void aPublishedAddressOutlastsAChangeOfTheInterfaces() {
+        DrivenNode node = behindPortMapping();
+        node.command(new MemberCommand.SetListenAddresses(List.of(address(0), address(41))));
+        assertThat(node.membership.self().addresses()).containsExactly(address(40));
+    }
+
+    @Test
+    void aPublishedAddressOutlastsAPeerThatSeesTheLocalOne() {
+        DrivenNode node = behindPortMapping();
+        node.receive(address(1), new Message.ObservedAddress(address(0)));
+        assertThat(node.membership.self().addresses()).containsExactly(address(40));
+    }
+
+    private static DrivenNode behindPortMapping() {
+        DrivenNode node = DrivenNode.withPeers(1);
+        node.command(new MemberCommand.SetListenAddresses(List.of(address(0))));
+        node.command(new MemberCommand.SetAddress(address(40)));
+        return node;
+    }
+
+    @Test
     void anAnnouncementDoesNotResurrectAFailedMember() {
         Member failed = member(5, 1000, 0, Status.FAILED);
         handle(
