@@ -188,7 +188,11 @@ public final class LocalRpc implements Rpc {
         driver.read(() -> name); // barrier: the handler is registered when this method returns
         return () -> {
             handler.close();
-            if (handlers.remove(name, handler)) driver.post(new RpcCommand.SetHandler(name, false));
+            handlers.computeIfPresent(name, (key, current) -> {
+                if (!current.equals(handler)) return current;
+                driver.post(new RpcCommand.SetHandler(name, false)); // before another thread can take the name
+                return null;
+            });
         };
     }
 
