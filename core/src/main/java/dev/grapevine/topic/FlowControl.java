@@ -106,7 +106,8 @@ final class FlowControl {
         for (Long key : busyUntilNanos.sequencedKeySet().reversed()) {
             if (highest == HIGHEST_RANK) break;
             PublisherLog log = context.logs.get(key);
-            int rank = log == null || log.retained.isEmpty() ? 0 : evictionRank(log, shareBytes);
+            if (log == null || log.retained.isEmpty()) continue;
+            int rank = evictionRank(log, shareBytes);
             if (rank > highest) {
                 chosen = log;
                 highest = rank;
