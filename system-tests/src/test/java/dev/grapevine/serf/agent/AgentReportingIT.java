@@ -38,11 +38,7 @@ class AgentReportingIT {
             metrics.onEvent(new SerfEvent.UserEventReceived(1, "a:b c", null, false));
             metrics.count("agent.ipc.accept");
             StringBuilder received = new StringBuilder();
-            while (received.toString().lines().count() < 3) {
-                DatagramPacket packet = new DatagramPacket(new byte[2_000], 2_000);
-                statsd.receive(packet);
-                received.append(new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8));
-            }
+            while (received.toString().lines().count() < 3) received.append(receiveMetrics(statsd));
             assertThat(received.toString().lines())
                     .containsExactly(
                             "serf-agent.serf.events:1.000000|c",
@@ -58,12 +54,9 @@ class AgentReportingIT {
             for (int i = 0; i < 200; i++) sink.add("figure" + i, i, StatsSink.Type.GAUGE);
             int lines = 0;
             while (lines < 200) {
-                DatagramPacket packet = new DatagramPacket(new byte[4_000], 4_000);
-                statsd.receive(packet);
-                assertThat(packet.getLength()).isLessThanOrEqualTo(1_400);
-                lines += (int) new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8)
-                        .lines()
-                        .count();
+                String packet = receiveMetrics(statsd);
+                assertThat(packet).hasSizeLessThanOrEqualTo(1_400);
+                lines += (int) packet.lines().count();
             }
             assertThat(lines).isEqualTo(200);
         }
@@ -116,6 +109,16 @@ class AgentReportingIT {
                 syslog.log(LogLevel.INFO, "agent: after");
                 return read(out).contains("after");
             });
+        }
+    }
+
+    /** Skips the gossip of other tests, whose nodes may still probe a dead member that had this port. */
+    private static String receiveMetrics(DatagramSocket statsd) throws IOException {
+        while (true) {
+            DatagramPacket packet = new DatagramPacket(new byte[4_000], 4_000);
+            statsd.receive(packet);
+            String text = new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8);
+            if (text.matches("(?s).*\\|[cg]\n")) return text;
         }
     }
 
