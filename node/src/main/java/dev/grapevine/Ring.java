@@ -67,7 +67,7 @@ public interface Ring {
 
     /**
      * Returns whether this node takes part and knows of no hand-off in progress. A member that has just failed is not
-     * yet such a hand-off.
+     * yet such a hand-off. A newcomer that a ring without an arbiter needs as a voter is stable only once it is one.
      */
     boolean isStable();
 

@@ -173,6 +173,12 @@ record Configuration(
         return hasArbiter() ? paxosQuorum() : majority(targetVoters);
     }
 
+    /** Returns whether a ring without an arbiter has fewer members that vote than it should. */
+    boolean lacksVoters() {
+        return !hasArbiter()
+                && voters.stream().filter(voter -> entry(voter.id()) != null).count() < targetVoters;
+    }
+
     /** Returns the index of this process among the voters; -1 if it is none. */
     int voterIndex(long id) {
         for (int i = 0; i < voters.size(); i++) if (voters.get(i).id() == id) return i;

@@ -41,6 +41,7 @@ final class LeaseHolder {
     private long epochToEnd;
     private long lastSince;
     private boolean isSettled;
+    private boolean awaitsVote; // until then, the ring may not survive the loss of another member
     private boolean isLeased;
     private boolean needsUpdate;
 
@@ -97,6 +98,7 @@ final class LeaseHolder {
         lastSince = next.lastSince();
         isSettled = next.entries().stream().allMatch(other -> other.released() >= lastSince);
         if (isSettled) releasing.clear();
+        awaitsVote = entry != null && next.voterIndex(entry.id()) < 0 && next.lacksVoters();
         needsUpdate = true;
         refreshTable(context);
     }
@@ -300,7 +302,7 @@ final class LeaseHolder {
     }
 
     boolean isStable() {
-        return isLeased && isSettled && holdings.isReleased();
+        return isLeased && isSettled && !awaitsVote && holdings.isReleased();
     }
 
     OwnerTable table() {

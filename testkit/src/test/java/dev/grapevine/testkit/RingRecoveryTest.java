@@ -6,9 +6,13 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Ring;
+import dev.grapevine.RingOptions;
 import dev.grapevine.membership.Status;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +40,28 @@ class RingRecoveryTest {
                 .contains("ring leader is unavailable: no quorum: 3 members are needed and 2 can be reached");
         cluster.add();
         monitor.awaitOwners(ofSeconds(5));
+    }
+
+    /** The two voters stall in turn, as new JVMs do. The newcomer then gets its keys a second before its vote. */
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aNewcomerIsStableOnlyOnceTheRingCanLoseAnotherMember(SimulatedCluster cluster) {
+        IntFunction<Ring> ring = index -> cluster.node(index).ring("r", RingOptions.exclusive(3));
+        List<Ring> founders = List.of(ring.apply(0), ring.apply(1));
+        cluster.runUntil(() -> founders.stream().allMatch(Ring::isStable), ofSeconds(10));
+        cluster.simulation().pause(cluster.host(1));
+        Ring newcomer = ring.apply(2);
+        cluster.runFor(ofMillis(4));
+        cluster.simulation().pause(cluster.host(0));
+        cluster.runFor(ofMillis(50));
+        cluster.simulation().resume(cluster.host(1));
+        cluster.runFor(ofMillis(1_400));
+        cluster.simulation().resume(cluster.host(0));
+        cluster.eventually("the newcomer is stable", ofSeconds(5), newcomer::isStable);
+
+        cluster.partition(0);
+
+        cluster.runFor(ofSeconds(10));
+        assertThat(newcomer.unavailableReason()).isEmpty();
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
