@@ -242,12 +242,12 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
                 (int) (remainingNanos / 1_000_000),
                 query.start.tags(),
                 query.start.payload());
-        boolean direct = query.round < DIRECT_ROUNDS;
         for (int sent = 0;
                 query.remainingRecipients.hasNext() && !context.limits().isReached(Limit.QUERY_BATCH, sent); ) {
             String member = query.remainingRecipients.next();
-            // A member that acked is reachable and only slow, so it needs no relay.
-            if (query.responses.containsKey(member) || !direct && query.acknowledged.contains(member)) continue;
+            if (query.responses.containsKey(member)) continue;
+            // A member that acked needs no relay. It is asked again all the same, since its response may be lost.
+            boolean direct = query.round < DIRECT_ROUNDS || query.acknowledged.contains(member);
             sent++;
             if (member.equals(self)) onRequest(request, context, effects);
             else if (direct) send(member, request, context, effects);

@@ -107,6 +107,21 @@ class QueryProtocolTest {
     }
 
     @Test
+    void aResponseThatIsLostAfterTheDirectRoundsIsSentAgain() {
+        Cluster cluster = new Cluster(4);
+        cluster.responding = false;
+        Reply reply = cluster.net.submit(0, new QueryCommand.Start("load", new byte[0], Map.of(), 10_000 * MS));
+        cluster.net.run(3_000 * MS);
+        cluster.net.network().packetFilter((from, to) -> from != 1);
+        for (int node = 0; node < 4; node++) cluster.respond(node, cluster.lastQueryId, new byte[1]);
+        cluster.net.run(10 * MS);
+        cluster.net.network().packetFilter((from, to) -> true);
+        cluster.net.run(10_000 * MS);
+
+        assertThat(((QueryProtocol.Result) reply.result()).missing()).isEmpty();
+    }
+
+    @Test
     void aQueryStaysWithinMaxMessagesPerMember() {
         Cluster cluster = new Cluster(30);
         cluster.net
