@@ -121,7 +121,6 @@ public final class HyParView {
         record ReplyDue(Address peer) implements Timer {}
     }
 
-    private final Address self;
     private final Settings settings;
     private final RandomGenerator random;
     private final List<Address> active = new ArrayList<>();
@@ -130,6 +129,7 @@ public final class HyParView {
     private final Set<Address> requested = new LinkedHashSet<>(); // requests that await a reply
     private final Set<Address> rejectedBy = new LinkedHashSet<>(); // peers not to ask again before the next shuffle
     private final Set<Address> contacts = new LinkedHashSet<>(); // see forgetContacts
+    private Address self;
     private List<Address> lastShuffled = List.of();
     private long joinsSinceNanos;
     private int joins; // received since then
@@ -139,6 +139,12 @@ public final class HyParView {
         this.settings = settings;
         this.random = random;
         timers.set(new Timer.NextShuffle(), random.nextLong(settings.shuffleNanos()));
+    }
+
+    /** Sets this node's address, which shuffles spread and to which their replies go. */
+    void setSelf(Address address) {
+        self = address;
+        passive.remove(address);
     }
 
     /** Returns the current neighbors, at most {@code activeSize}. */

@@ -172,6 +172,7 @@ final class PartialView implements ViewStrategy {
 
     private void handle(Input input) {
         List<HyParView.Effect> effects = new ArrayList<>();
+        overlay.setSelf(context.self.member.address()); // it may have changed
         overlay.handle(input, context.nowNanos, effects);
         for (HyParView.Effect effect : effects) {
             switch (effect) {

@@ -144,6 +144,22 @@ class SeedDiscoveryTest {
     }
 
     @Test
+    void aPartialViewShufflesWithItsNewAddress() {
+        DrivenNode partial = new DrivenNode(member(0), LAN.withPartialView());
+        partial.command(new MemberCommand.SetAddress(address(9)));
+        for (int i = 0; i < 20; i++) {
+            partial.receive(address(1), new Message.Overlay(member(1), new HyParView.Message.Neighbor(true)));
+            partial.runFor(INTERVAL);
+        }
+
+        assertThat(partial.sentTo(address(1), Message.Overlay.class))
+                .map(Message.Overlay::message)
+                .filteredOn(HyParView.Message.Shuffle.class::isInstance)
+                .map(shuffle -> ((HyParView.Message.Shuffle) shuffle).origin())
+                .containsOnly(address(9));
+    }
+
+    @Test
     void aLostNeighborIsAskedAgainSoThatAPartitionHealsWithoutSeeds() {
         DrivenNode lone = new DrivenNode(member(0), LAN.withPartialView());
         lone.silence(1);
