@@ -70,7 +70,8 @@ final class Connection implements LoopHandler {
 
     @Override
     public void onReady(int operations) {
-        if ((operations & SelectionKey.OP_CONNECT) != 0) finishConnect();
+        // The deadline may have finished the connect while the key waited in the loop's queue.
+        if ((operations & SelectionKey.OP_CONNECT) != 0 && connecting) finishConnect();
         if ((operations & SelectionKey.OP_WRITE) != 0 && channel.isOpen()) flush();
         if ((operations & SelectionKey.OP_READ) != 0 && channel.isOpen()) read();
     }

@@ -33,6 +33,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGeneratorFactory;
 import javax.net.ssl.SSLContext;
@@ -296,6 +297,33 @@ class EventLoopIT {
             assertThat(((Input.StreamClosed) closed.input()).reason())
                     .isEqualTo(dev.grapevine.core.CloseReason.TIMED_OUT);
         }
+    }
+
+    @Test
+    void aConnectThatABusyLoopFindsAtItsTimeoutIsReportedOnce() throws Exception {
+        AtomicInteger connects = new AtomicInteger();
+        ScriptedMachine machine = new ScriptedMachine((input, effects) -> {
+            if (input instanceof Input.StreamConnected) connects.incrementAndGet();
+        });
+        SocketDriver driver = start(machine, settings());
+        DatagramFilter slow = (peer, outgoing) -> { // takes a whole pass of the loop
+            long until = System.nanoTime() + 21_000_000;
+            while (System.nanoTime() < until) Thread.onSpinWait();
+            return true;
+        };
+        List<Effect> effects = new ArrayList<>();
+        for (int i = 0; i < 12; i++) { // more passes than the timers wait
+            SocketDriver hog = start(new ScriptedMachine(), settings().filter(slow));
+            effects.add(new Effect.SendDatagram(hog.address(), bytes("x")));
+        }
+        effects.add(
+                new Effect.OpenStream(1, start(ScriptedMachine.echo(), settings()).address(), 100_000_000));
+        perform(driver, effects.toArray(Effect[]::new));
+        machine.await(Input.StreamConnected.class);
+
+        perform(driver, new Effect.SendDatagram(driver.address(), bytes("behind all others")));
+        machine.await(Input.Datagram.class);
+        assertThat(connects).hasValue(1);
     }
 
     @Test
