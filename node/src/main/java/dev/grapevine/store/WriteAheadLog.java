@@ -331,8 +331,8 @@ public final class WriteAheadLog implements AutoCloseable {
 
         void await(CompletableFuture<Void> flush);
 
-        /** Returns once the closed log is finished. */
-        void join();
+        /** Waits until the closed log is finished. Returns false if it is not within the timeout. */
+        boolean join(Duration timeout);
     }
 
     private final class ThreadWriter implements Writer {
@@ -363,17 +363,19 @@ public final class WriteAheadLog implements AutoCloseable {
         }
 
         @Override
-        public void join() {
+        public boolean join(Duration timeout) {
+            long untilNanos = nowNanos() + timeout.toNanos();
             boolean interrupted = false;
             while (true) {
                 try {
-                    thread.join();
+                    TimeUnit.NANOSECONDS.timedJoin(thread, untilNanos - nowNanos());
                     break;
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }
             }
             if (interrupted) Thread.currentThread().interrupt();
+            return !thread.isAlive();
         }
     }
 
@@ -428,8 +430,8 @@ public final class WriteAheadLog implements AutoCloseable {
         }
 
         @Override
-        public void join() {
-            if (hasEnded) return;
+        public boolean join(Duration timeout) {
+            if (hasEnded) return true;
             hasEnded = true;
             if (storage.hasCrashed()) {
                 unfinished = null;
@@ -441,6 +443,7 @@ public final class WriteAheadLog implements AutoCloseable {
                 while (!finish(write())) {}
             }
             closeFiles();
+            return true;
         }
     }
 
@@ -591,18 +594,24 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Writes and fsyncs all pending changes, and closes the log.
+     * Writes and fsyncs all pending changes, and closes the log. If that takes longer than {@link #STALL}, the writer
+     * thread goes on alone, and keeps the directory locked until it has finished.
      *
-     * @throws UncheckedIOException on a disk error; unwritten changes are lost
+     * @throws UncheckedIOException on a disk error or after that time; unwritten changes are lost
      */
     @Override
     public void close() {
+        close(STALL);
+    }
+
+    void close(Duration timeout) {
         synchronized (this) {
             closed = true;
             writer.wake();
         }
-        writer.join();
-        IOException lost = failure; // safe without the lock after the join
+        IOException lost = writer.join(timeout)
+                ? failure
+                : new IOException("the disk has not taken them within " + timeout.toMillis() + " ms");
         if (lost != null)
             throw new UncheckedIOException(location + " was closed with unwritten changes: " + lost.getMessage(), lost);
     }

@@ -7,6 +7,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
 import java.util.Arrays;
 import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,8 @@ final class FaultyDisk implements Disk {
     private int operationsLeft = Integer.MAX_VALUE;
     double errorProbability;
     final Semaphore fsyncs = new Semaphore(0); // one permit per fsync
+    final Semaphore responding = new Semaphore(1); // operations hang while a test holds the permit
+    final CountDownLatch released = new CountDownLatch(1);
 
     FaultyDisk(RandomGenerator random) {
         this.random = random;
@@ -69,6 +72,8 @@ final class FaultyDisk implements Disk {
     }
 
     private void operation() throws IOException {
+        responding.acquireUninterruptibly();
+        responding.release();
         if (operationsLeft-- <= 0) throw new Crash();
         if (errorProbability > 0 && random.nextDouble() < errorProbability) throw new IOException("the disk is full");
     }
@@ -119,7 +124,9 @@ final class FaultyDisk implements Disk {
     }
 
     @Override
-    public void close() {}
+    public void close() {
+        released.countDown();
+    }
 
     @Override
     public Output create(String name) throws IOException {

@@ -184,6 +184,20 @@ class WriteAheadLogIT {
     }
 
     @Test
+    void closingOnAHungDiskReportsTheLossAndKeepsTheLock() throws Exception {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(3));
+        StoredMap map = new StoredMap(disk, 10_000);
+        disk.responding.acquire();
+        map.put(bytes("a"), bytes("1"));
+
+        assertThatThrownBy(() -> map.log.close(Duration.ofMillis(50))).hasMessageContaining("unwritten changes");
+        assertThat(disk.released.getCount()).isOne();
+
+        disk.responding.release();
+        assertThat(disk.released.await(10, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
     void closingOnAFailingDiskReportsTheLoss() throws Exception {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(3));
         StoredMap map = new StoredMap(disk, 10_000);
