@@ -1,6 +1,5 @@
 package dev.grapevine.store;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -20,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 /** A {@link Disk} backed by a locked directory. The files are in its subdirectory {@code entries}. */
 final class DirectoryDisk implements Disk {
     static final String FILES = "entries";
-
-    private static final boolean CAN_FSYNC_DIRECTORIES = File.separatorChar == '/'; // Windows cannot fsync a directory
 
     private final Path directory;
     private final Path files;
@@ -150,10 +147,7 @@ final class DirectoryDisk implements Disk {
             Files.move(source, target, StandardCopyOption.REPLACE_EXISTING);
         }
         trackLogFile(target);
-        if (!CAN_FSYNC_DIRECTORIES) return;
-        try (FileChannel folder = FileChannel.open(files, StandardOpenOption.READ)) {
-            folder.force(true);
-        }
+        PrivateFile.fsyncDirectory(files);
     }
 
     @Override

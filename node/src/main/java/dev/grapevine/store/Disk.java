@@ -51,7 +51,7 @@ public interface Disk extends AutoCloseable {
     /** Truncates a file to {@code length} bytes and opens it for appending. */
     Output append(String name, long length) throws IOException;
 
-    /** Renames a file atomically and durably, replacing any existing one. */
+    /** Renames a file atomically and durably, replacing any existing one. Neither may be open. */
     void rename(String from, String to) throws IOException;
 
     /** Preserves a file's current contents under another name. */

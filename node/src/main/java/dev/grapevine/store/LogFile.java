@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 final class LogFile implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 16;
 
-    private final Disk.Output out;
     private final RecordCodec records;
+    private Disk.Output out;
     private long size; // up to the end of the last complete batch
     private boolean isSynced;
     private boolean isBroken;
@@ -82,6 +82,15 @@ final class LogFile implements AutoCloseable {
         size += write(RecordCodec.END, RecordCodec.fileHeader(id()), null);
         flush();
         fsync();
+    }
+
+    /** Renames the file. It is closed meanwhile, since Windows cannot rename a file that is open. */
+    void rename(Disk disk, String from, String to) throws IOException {
+        isBroken = true; // until it is open again
+        out.close();
+        disk.rename(from, to);
+        out = disk.append(to, size);
+        isBroken = false;
     }
 
     /** Fsyncs the file. */

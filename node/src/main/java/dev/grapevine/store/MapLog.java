@@ -184,7 +184,7 @@ final class MapLog implements AutoCloseable {
             return false;
         }
         closeLog();
-        disk.rename(COMPACTING, LOG);
+        current.to.rename(disk, COMPACTING, LOG);
         compaction = null;
         use(current.to, current.to.size());
         return true;

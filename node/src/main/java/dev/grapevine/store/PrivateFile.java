@@ -29,9 +29,21 @@ public final class PrivateFile {
         Files.move(temp, path, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
     }
 
+    /** Makes the renames in a directory durable. Like Lucene and Kafka it skips Windows, which cannot open one. */
+    public static void fsyncDirectory(Path directory) throws IOException {
+        if (!isPosix(directory)) return;
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    private static boolean isPosix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+    }
+
     /** Returns the attributes that create a file with these permissions, where the file system of {@code near} has any. */
     public static FileAttribute<?>[] permissions(Path near, String permissions) {
-        if (!near.getFileSystem().supportedFileAttributeViews().contains("posix")) return new FileAttribute<?>[0];
+        if (!isPosix(near)) return new FileAttribute<?>[0];
         return new FileAttribute<?>[] {
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
         };

@@ -12,7 +12,10 @@ import java.util.concurrent.Semaphore;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** An in-memory disk that can crash during an operation, lose data that was not fsynced, and inject I/O errors. */
+/**
+ * An in-memory disk that can crash during an operation, lose data that was not fsynced, and inject I/O errors. Like
+ * Windows, it neither renames nor replaces a file that is open.
+ */
 final class FaultyDisk implements Disk {
     /** The host crashed during an operation. */
     static final class Crash extends Error {
@@ -22,6 +25,7 @@ final class FaultyDisk implements Disk {
     private static final class File {
         byte[] bytes = new byte[0];
         int syncedBytes;
+        boolean isOpen;
     }
 
     private final TreeMap<String, File> files = new TreeMap<>();
@@ -113,7 +117,12 @@ final class FaultyDisk implements Disk {
         File file = files.get(name);
         if (file == null) throw new IOException("there is no " + name);
         Output out = output(file);
-        out.truncate(length);
+        try {
+            out.truncate(length);
+        } catch (IOException e) {
+            out.close();
+            throw e;
+        }
         return out;
     }
 
@@ -137,6 +146,7 @@ final class FaultyDisk implements Disk {
     }
 
     private Output output(File file) {
+        file.isOpen = true;
         return new Output() {
             @Override
             public void truncate(long length) throws IOException {
@@ -170,13 +180,17 @@ final class FaultyDisk implements Disk {
             }
 
             @Override
-            public void close() {}
+            public void close() {
+                file.isOpen = false;
+            }
         };
     }
 
     @Override
     public void rename(String from, String to) throws IOException {
         operation();
+        if (files.get(from).isOpen || files.containsKey(to) && files.get(to).isOpen)
+            throw new IOException("the file is being used by another process");
         files.put(to, files.remove(from));
     }
 

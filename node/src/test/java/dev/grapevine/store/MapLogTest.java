@@ -177,6 +177,7 @@ public class MapLogTest {
                 if (log.shouldCompact()) compact(log, state);
                 else log.append(batch);
             }
+            disk = disk.restarted(false);
             for (int i = random.nextInt(3); i >= 0; i--) disk.corrupt();
             Map<StoreKey, byte[]> found = new LinkedHashMap<>();
             MapLog damaged = new MapLog(disk, 200);

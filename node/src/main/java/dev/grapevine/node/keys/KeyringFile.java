@@ -7,7 +7,6 @@ import dev.grapevine.store.PrivateFile;
 import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
@@ -70,8 +69,6 @@ public final class KeyringFile {
         if (!headerOf(before).equals(headerOf(after))) lines.add(headerOf(before));
         for (byte[] key : after.encoded()) lines.add(Key.of(key).base64());
         PrivateFile.write(file, String.join("\n", lines) + "\n");
-        try (FileChannel directory = FileChannel.open(Objects.requireNonNull(file.getParent()))) {
-            directory.force(true);
-        }
+        PrivateFile.fsyncDirectory(Objects.requireNonNull(file.getParent()));
     }
 }
