@@ -9,6 +9,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Keys are 32 bytes. The futures fail with {@link RejectedException} on a node that was started
  * without an encryption key.
+ *
+ * <p>A node with a data directory stores each change there first, and rejects one that it cannot store. At a restart
+ * the stored keys replace the configured ones, unless the configuration has got a newer primary key.
  */
 public interface Keyring {
     /** Returns copies of the installed keys, the primary one first; none if the node has no encryption key. */

@@ -121,6 +121,7 @@ final class LocalNode implements Grapevine {
     private final LocalRpc rpc;
     private final Topics topics;
     private final Rumors rumors;
+    private final LocalKeyring keyring;
     private final Suspension suspension;
     private final LocalExtensionHost extensionHost;
     private final GracefulLeave gracefulLeave;
@@ -212,6 +213,7 @@ final class LocalNode implements Grapevine {
                 new PublishBuffer(name, driver, router::generation, router.health(), meters, operations, bufferBytes);
         topics = new Topics(driver, listeners, meters, spans, published, decodingFailures);
         rumors = new Rumors(driver, listeners, decodingFailures);
+        keyring = new LocalKeyring(driver, machine, config.keyringFile(store));
 
         // Suspending and leaving.
         suspension = new Suspension(
@@ -255,8 +257,7 @@ final class LocalNode implements Grapevine {
                 rings,
                 published,
                 extensions::all,
-                keyring(),
-                config.keyringFile(),
+                keyring,
                 config.get(SettingTable.ALLOW_MANAGEMENT_WRITES));
         LocalArbiterRecords jobRecords = config.arbiter == null
                 ? null
@@ -501,7 +502,7 @@ final class LocalNode implements Grapevine {
 
     @Override
     public Keyring keyring() {
-        return new LocalKeyring(driver, machine);
+        return keyring;
     }
 
     @Override

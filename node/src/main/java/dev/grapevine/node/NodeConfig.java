@@ -34,6 +34,7 @@ import dev.grapevine.SeedProvider;
 import dev.grapevine.TlsOptions;
 import dev.grapevine.core.Address;
 import dev.grapevine.node.keys.KeyringFile;
+import dev.grapevine.node.storage.NodeStore;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.settings.InvalidSettingException;
@@ -114,9 +115,9 @@ final class NodeConfig {
     }
 
     @Nullable
-    KeyringFile keyringFile() {
+    KeyringFile keyringFile(@Nullable NodeStore store) {
         EncryptionKeys keys = keys();
-        return keys == null || find(DATA_DIRECTORY).isEmpty() ? null : new KeyringFile(get(DATA_DIRECTORY), keys);
+        return keys == null || store == null || store.isSimulated() ? null : new KeyringFile(get(DATA_DIRECTORY), keys);
     }
 
     /** Returns the options of TLS, with the rules that were set as text; null without TLS. */

@@ -140,7 +140,7 @@ final class NodeLauncher {
                 store == null ? binding.epochMillis() : store.nextGeneration(binding.epochMillis()),
                 advertised,
                 Tags.of(config.get(SettingTable.TAGS)),
-                config.keyringFile() instanceof KeyringFile file ? file.load() : config.keys(),
+                config.keyringFile(store) instanceof KeyringFile file ? file.load() : config.keys(),
                 binding.entropy(),
                 config.membership(),
                 config.rumors(),

@@ -3,15 +3,23 @@ package dev.grapevine.testkit;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Keyring;
+import dev.grapevine.RejectedException;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.management.Key;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -59,5 +67,47 @@ class KeyRotationTest {
             for (Grapevine node : cluster.nodes())
                 assertThat(node.metrics().get("bad_packets_unknown_key")).isZero();
         }
+    }
+
+    @Test
+    void aRotationThroughTheKeyringSurvivesARestart(@TempDir Path data) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            cluster.settings(index -> withOldKey(data));
+            Keyring keyring = cluster.node(0).keyring();
+            // In order although nobody waits, and also after a rejection.
+            CompletableFuture<Void> tooEarly = keyring.use(NEW.bytes());
+            keyring.install(NEW.bytes());
+            keyring.use(NEW.bytes());
+            keyring.remove(OLD.bytes()).join();
+            assertThatThrownBy(tooEarly::join).hasCauseInstanceOf(RejectedException.class);
+
+            cluster.restart(0);
+            assertThat(cluster.node(0).keyring().keys()).containsExactly(NEW.bytes());
+        }
+    }
+
+    @Test
+    void aChangeThatCannotBeStoredHasNoEffect(@TempDir Path data) throws IOException {
+        Files.createDirectories(data.resolve("keyring.new/in the way"));
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            cluster.settings(index -> withOldKey(data));
+            Keyring keyring = cluster.node(0).keyring();
+            assertThatThrownBy(keyring.install(NEW.bytes())::join).hasMessageContaining("cannot store its keys");
+            assertThat(keyring.keys()).containsExactly(OLD.bytes());
+        }
+    }
+
+    @Test
+    void aRotationWithSimulatedDisksLeavesTheRealOneAlone(@TempDir Path data) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            cluster.simulateDisks();
+            cluster.settings(index -> withOldKey(data));
+            cluster.node(0).keyring().install(NEW.bytes()).join();
+            assertThat(data).isEmptyDirectory();
+        }
+    }
+
+    private static Grapevine.Builder withOldKey(Path data) {
+        return Grapevine.builder("node-0").encryptionKey(OLD.bytes()).dataDirectory(data);
     }
 }

@@ -1,14 +1,11 @@
 package dev.grapevine.node.management;
 
-import dev.grapevine.Keyring;
 import dev.grapevine.management.Key;
 import dev.grapevine.management.KeysReport;
 import dev.grapevine.management.ManagementException;
-import dev.grapevine.node.keys.KeyringFile;
+import dev.grapevine.node.keys.LocalKeyring;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.wire.EncryptionKeys;
-import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.List;
@@ -16,17 +13,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.UnaryOperator;
 import javax.crypto.Cipher;
 import javax.crypto.spec.SecretKeySpec;
-import org.jspecify.annotations.Nullable;
 
-/** This node's part in a key rotation. A change is stored before it takes effect. */
-record KeyRotation(
-        MemberList memberList,
-        Keyring keyring,
-        NodeSettings settings,
-        @Nullable KeyringFile file) {
+/** This node's part in a key rotation. */
+record KeyRotation(MemberList memberList, LocalKeyring keyring, NodeSettings settings) {
     /** A node that accepts plaintext must neither send keys nor take them from peers. */
     void checkEncrypted() {
         if (settings.keys() == null) throw ManagementException.refused(memberList.self() + " has no encryption key");
@@ -47,7 +38,7 @@ record KeyRotation(
                 Objects.requireNonNull(settings.keys()).encoded().stream()
                         .map(key -> Key.of(key).fingerprint())
                         .toList(),
-                file != null);
+                keyring.isPersistent());
     }
 
     /** Wraps a key with each installed one (RFC 3394), by fingerprint. Otherwise a recording of this node's requests would hold it. */
@@ -81,35 +72,21 @@ record KeyRotation(
                 Base64.getDecoder().decode(wrapped.getOrDefault(shared.fingerprint(), ""))));
         if (!find(key.fingerprint()).orElse(key).equals(key))
             throw ManagementException.refused("another key has this fingerprint: generate a new one");
-        store(keys -> keys.install(key.bytes()));
         keyring.install(key.bytes()).join();
     }
 
     synchronized void use(String fingerprint) {
         Key key = find(fingerprint).orElseThrow(() -> ManagementException.refused("the key is not installed"));
-        store(keys -> keys.use(key.bytes()));
         keyring.use(key.bytes()).join();
     }
 
     synchronized void remove(String fingerprint) {
-        find(fingerprint).ifPresent(key -> {
-            store(keys -> keys.remove(key.bytes()));
-            keyring.remove(key.bytes()).join();
-        });
+        find(fingerprint).ifPresent(key -> keyring.remove(key.bytes()).join());
     }
 
     private Optional<Key> find(String fingerprint) {
         return keys().stream()
                 .filter(key -> key.fingerprint().equals(fingerprint))
                 .findFirst();
-    }
-
-    private void store(UnaryOperator<EncryptionKeys> change) {
-        EncryptionKeys before = EncryptionKeys.ofAll(keyring.keys());
-        try {
-            if (file != null) file.store(before, change.apply(before));
-        } catch (IOException e) {
-            throw ManagementException.refused("cannot store its keys: " + e);
-        }
     }
 }

@@ -2,7 +2,6 @@ package dev.grapevine.node.management;
 
 import static dev.grapevine.node.logging.OperatorLog.LOG;
 
-import dev.grapevine.Keyring;
 import dev.grapevine.ServiceRegistry;
 import dev.grapevine.core.Address;
 import dev.grapevine.management.Management;
@@ -15,7 +14,7 @@ import dev.grapevine.management.WritableReport;
 import dev.grapevine.management.WriteReport;
 import dev.grapevine.node.backup.LocalStateBackup;
 import dev.grapevine.node.health.HealthMonitor;
-import dev.grapevine.node.keys.KeyringFile;
+import dev.grapevine.node.keys.LocalKeyring;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.state.LocalReplicatedState;
@@ -27,7 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Answers operators, and the members that ask on their behalf. Every write passes here to be authorized and logged. */
 public final class LocalManagement {
@@ -69,8 +67,7 @@ public final class LocalManagement {
             RingRegistry openRings,
             PublishBuffer published,
             Supplier<? extends List<?>> extensions,
-            Keyring keyring,
-            @Nullable KeyringFile keyringFile,
+            LocalKeyring keyring,
             boolean allowsWrites) {
         this.memberList = memberList;
         this.health = health;
@@ -97,7 +94,7 @@ public final class LocalManagement {
         imports = new StateImports(memberList, backup, state, uploads);
         topics = new TopicReports(memberList, replica.listeners(), published, peers);
         groups = new CoordinationReports(memberList, extensions, peers);
-        ownKeys = new KeyRotation(memberList, keyring, machine.settings(), keyringFile);
+        ownKeys = new KeyRotation(memberList, keyring, machine.settings());
         keys = new ClusterKeyring(ownKeys, peers);
     }
 

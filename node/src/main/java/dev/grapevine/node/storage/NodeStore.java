@@ -67,6 +67,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
 
     private final Path directory;
     private final Duration fsyncInterval;
+    private final boolean isSimulated;
     private final Map<StoreKey, byte[]> recovered = new LinkedHashMap<>(); // read at startup; emptied by restore
     private final Map<StoreKey, byte[]> metadata = new LinkedHashMap<>(); // everything but replicated state
     private volatile WriteAheadLog log;
@@ -89,6 +90,7 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
     public NodeStore(Path directory, Duration fsyncInterval, @Nullable SimulatedStorage simulated) {
         this.directory = directory.toAbsolutePath();
         this.fsyncInterval = fsyncInterval;
+        isSimulated = simulated != null;
         log = WriteAheadLog.open(directory, fsyncInterval, recovered, simulated);
         if (recovered.remove(SUSPENSION) != null) mark(null);
         List<StoreKey> keys = new ArrayList<>(List.of(GENERATION, ADDRESSES, FENCING_TOKEN));
@@ -97,6 +99,11 @@ public final class NodeStore implements AutoCloseable, NodeHealth.Check {
             byte[] value = recovered.remove(key);
             if (value != null) metadata.put(key, value);
         }
+    }
+
+    /** Returns whether the directory is not on the real disk. */
+    public boolean isSimulated() {
+        return isSimulated;
     }
 
     /**
