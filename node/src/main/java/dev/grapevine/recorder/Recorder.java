@@ -6,12 +6,15 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.recording.EntryEncoder;
 import dev.grapevine.recording.RecordingEntry;
 import dev.grapevine.runtime.WorkerPool;
+import dev.grapevine.store.WriteAheadLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -236,12 +239,12 @@ public final class Recorder implements AutoCloseable {
         }
     }
 
-    /** Blocks until everything recorded so far is written. Must not be called on the event loop. */
+    /** Blocks until everything recorded so far is written, or the disk has stalled. Not for the event loop. */
     public void flush() {
         synchronized (lock) {
             if (!closed && block.inputs > 0) enqueueBlock(Integer.MAX_VALUE);
         }
-        awaitWritten();
+        awaitWritten(WriteAheadLog.STALL);
     }
 
     /** Closes the file. Until {@link #resume}, inputs are buffered as for a slow disk. */
@@ -250,7 +253,7 @@ public final class Recorder implements AutoCloseable {
         synchronized (lock) {
             isSuspended = true;
         }
-        closeFile();
+        closeFile(WriteAheadLog.STALL);
     }
 
     /** Opens the file again. If that fails, the recording ends. */
@@ -266,23 +269,33 @@ public final class Recorder implements AutoCloseable {
         }
     }
 
-    private void awaitWritten() {
+    /** Returns false if the writer has not finished within the timeout. */
+    private boolean awaitWritten(Duration timeout) {
+        long untilNanos = System.nanoTime() + timeout.toNanos();
         boolean interrupted = false;
+        boolean isWritten;
         synchronized (lock) {
-            while (draining) {
+            while (draining && System.nanoTime() < untilNanos) {
                 try {
-                    lock.wait();
+                    TimeUnit.NANOSECONDS.timedWait(lock, untilNanos - System.nanoTime());
                 } catch (InterruptedException e) {
-                    interrupted = true; // restored below; the write finishes soon
+                    interrupted = true; // restored below
                 }
             }
+            isWritten = !draining;
         }
         if (interrupted) Thread.currentThread().interrupt();
+        if (!isWritten) LOG.warn("{}: the disk does not respond, so the recording may lack its end", name);
+        return isWritten;
     }
 
     /** Writes the remaining records and closes the file. Later inputs are not recorded. */
     @Override
     public void close() {
+        close(WriteAheadLog.STALL);
+    }
+
+    void close(Duration timeout) {
         synchronized (lock) {
             if (!closed) {
                 closed = true;
@@ -291,11 +304,11 @@ public final class Recorder implements AutoCloseable {
                 enqueueBlock(Integer.MAX_VALUE);
             }
         }
-        closeFile();
+        closeFile(timeout);
     }
 
-    private void closeFile() {
-        awaitWritten();
+    private void closeFile(Duration timeout) {
+        if (!awaitWritten(timeout)) return; // closing the file would wait for the write too
         try {
             segments.close();
         } catch (IOException failed) {

@@ -17,12 +17,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class RecorderTest {
@@ -171,6 +173,18 @@ class RecorderTest {
         }
         assertThat(first).isBetween(2_500L, 4_000L);
         assertThat(number).isEqualTo(4_000);
+    }
+
+    @Test
+    @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void closingEndsAlthoughTheDiskHangs() {
+        var waiting = new ConcurrentLinkedQueue<Runnable>();
+        Recorder recorder =
+                Recorder.open(RecorderSettings.in(directory), "echo", "hung", 1, new Settings("", 0), waiting::add);
+        recorder.close(Duration.ofMillis(50));
+
+        waiting.remove().run(); // the disk works again
+        recorder.close();
     }
 
     @Test
