@@ -38,9 +38,9 @@ final class Answers {
     record Answer(Response response, long index, long version, long nanos) {}
 
     private static final class Entry {
-        final ReentrantLock lock = new ReentrantLock(); // held while the query runs; guards the rest
+        final ReentrantLock lock = new ReentrantLock(); // held while the query runs; guards writes of the rest
         long digest;
-        long index;
+        volatile long index;
     }
 
     private final BlockingQueryIndex indexes;
@@ -48,6 +48,7 @@ final class Answers {
             new LinkedHashMap<>(16, 0.75f, true); // LRU; guarded by this, like the rest
     private final LinkedHashMap<Entry, Answer> cached = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
+    private long evictedIndex;
 
     Answers(BlockingQueryIndex indexes) {
         this.indexes = indexes;
@@ -81,10 +82,18 @@ final class Answers {
         }
     }
 
+    /** Returns the highest index that a client may have from a query whose last answer is forgotten; 0 if none is. */
+    synchronized long evictedIndex() {
+        return evictedIndex;
+    }
+
     private synchronized Entry entry(long id) {
         Entry entry = entries.computeIfAbsent(id, absent -> new Entry());
-        if (entries.size() > MAX_QUERIES)
-            bytes -= size(cached.remove(entries.pollFirstEntry().getValue()));
+        if (entries.size() > MAX_QUERIES) {
+            Entry evicted = entries.pollFirstEntry().getValue();
+            evictedIndex = Math.max(evictedIndex, evicted.index);
+            bytes -= size(cached.remove(evicted));
+        }
         return entry;
     }
 

@@ -158,7 +158,9 @@ final class KvEndpoints {
                 .flatMap(key -> map.get(key).map(stored -> pair(key, stored)).stream())
                 .toList();
         long newest = pairs.stream().mapToLong(Consul.KvPair::modifyIndex).max().orElse(0);
-        return pairs.isEmpty() ? NOT_FOUND : withIndex(Consul.json(pairs), newest);
+        // A delete raises no key's index, so only the last answer or the directory's index shows it.
+        long index = newest > answers.evictedIndex() ? newest : 0;
+        return pairs.isEmpty() ? NOT_FOUND : withIndex(Consul.json(pairs), index);
     }
 
     private Rendered readKey(String key, boolean raw) {
