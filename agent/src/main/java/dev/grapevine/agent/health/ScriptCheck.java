@@ -20,10 +20,11 @@ final class ScriptCheck {
 
     CheckResult run() throws IOException, InterruptedException {
         ProcessGroup processes = new ProcessGroup(spec.command());
-        // A platform thread: reading a pipe would pin the carrier of a virtual one.
-        Thread reader = Thread.ofPlatform().daemon().name("script-output").start(() -> capture(processes.output()));
+        Thread reader;
         OptionalInt code = OptionalInt.empty();
         try {
+            // A platform thread: reading a pipe would pin the carrier of a virtual one.
+            reader = Thread.ofPlatform().daemon().name("script-output").start(() -> capture(processes.output()));
             code = processes.awaitExit(spec.timeoutDuration());
         } finally {
             if (code.isEmpty()) processes.kill();

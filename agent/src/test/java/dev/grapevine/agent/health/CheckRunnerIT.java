@@ -8,9 +8,13 @@ import dev.grapevine.agent.http.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +58,27 @@ class CheckRunnerIT {
             CheckResult result = results.take();
             assertThat(result.health()).isEqualTo(Health.CRITICAL);
             assertThat(result.output()).contains("unable to create native thread");
+        }
+    }
+
+    /** Each run would leave further processes, which count toward the same limit. */
+    @Test
+    void aScriptWhoseOutputGetsNoThreadIsKilled() throws Exception {
+        String definition = "{\"Args\": [\"sleep\", \"20\"], \"Interval\": \"1s\"}";
+        CheckSpec spec = Json.read(definition.getBytes(UTF_8), CheckSpec.class);
+        List<ProcessHandle> before = ProcessHandle.current().children().toList();
+        CompletableFuture<CheckResult> result = new CompletableFuture<>();
+        try (CheckRunner runner = new CheckRunner()) {
+            GENERATIONS.set(1);
+            try {
+                runner.probe(spec, result::complete);
+            } finally {
+                GENERATIONS.remove();
+            }
+
+            assertThat(result.get().output()).contains("unable to create native thread");
+            for (ProcessHandle child : ProcessHandle.current().children().toList())
+                if (!before.contains(child)) child.onExit().get(5, TimeUnit.SECONDS);
         }
     }
 }
