@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /** The threads and the clock on which checks run. */
 final class CheckRunner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CheckRunner.class);
-    private static final int MAX_CONCURRENT_CHECKS = 100;
+    static final int MAX_CONCURRENT_CHECKS = 100;
     private static final long TICK_MILLIS = 100;
 
     private final AwakeClock clock = new AwakeClock(System::nanoTime);
@@ -60,8 +60,8 @@ final class CheckRunner implements AutoCloseable {
     }
 
     /**
-     * Runs a probe on another thread. A failure during a pause of the agent may be its own, so it is tried again.
-     * A probe that gets no thread fails, maybe before this returns, since a check without a result never runs again.
+     * Runs a probe on another thread. One that gets no thread fails, maybe before this returns, since a check without a
+     * result never runs again.
      *
      * @return cancels the probe, which kills a script
      */
@@ -69,9 +69,7 @@ final class CheckRunner implements AutoCloseable {
         ExecutorService workers = spec.types().contains(CheckType.SCRIPT) ? scriptWorkers : networkWorkers;
         Runnable task = () -> {
             try {
-                long pauses = clock.pauses();
-                CheckResult result = run(spec);
-                if (result.health() != Health.PASSING && clock.pauses() != pauses) result = run(spec);
+                CheckResult result = probeHere(spec);
                 if (!workers.isShutdown()) onResult.accept(result);
             } catch (InterruptedException closed) {
                 Thread.currentThread().interrupt();
@@ -86,6 +84,13 @@ final class CheckRunner implements AutoCloseable {
             onResult.accept(withoutThread(e));
             return () -> {};
         }
+    }
+
+    /** Runs a probe on this thread. A failure during a pause of the agent may be its own, so it is tried again. */
+    CheckResult probeHere(CheckSpec spec) throws InterruptedException {
+        long pauses = clock.pauses();
+        CheckResult result = run(spec);
+        return result.health() != Health.PASSING && clock.pauses() != pauses ? run(spec) : result;
     }
 
     private static CheckResult run(CheckSpec spec) throws InterruptedException {

@@ -19,7 +19,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Has other agents repeat a probe that failed, like SWIM's indirect probes, and repeats theirs. */
 final class SecondOpinions {
-    private static final int MAX_CONCURRENT_REQUESTS = 1000;
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1); // of an RPC
 
@@ -45,9 +44,16 @@ final class SecondOpinions {
     SecondOpinions(Grapevine node, CheckRunner runner) {
         self = node.name();
         method = node.rpc().method("grapevine/external-probe", Codec.STRING, Codec.BYTES);
-        method.onRequest(
-                MAX_CONCURRENT_REQUESTS,
-                request -> runner.probe(parse(request.value()), result -> request.respond(Json.write(result))));
+        // Not on the runner's workers, where targets that hang would delay this agent's own checks. RPC also drops the
+        // requests that nobody waits for any more.
+        method.onRequest(CheckRunner.MAX_CONCURRENT_CHECKS, request -> {
+            try {
+                request.respond(Json.write(runner.probeHere(parse(request.value()))));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                request.fail(e);
+            }
+        });
     }
 
     /** Validates a definition again, since any member can send one or write one to the replicated state. */
