@@ -22,8 +22,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGeneratorFactory;
@@ -39,6 +42,16 @@ class RpcServerIT {
     private static final HexFormat HEX = HexFormat.of();
     private static final String SECRET = "secret";
 
+    /** The threads that inherit this can start no others while it is true, as at the process's limit. */
+    private static final InheritableThreadLocal<AtomicBoolean> AT_LIMIT = new InheritableThreadLocal<>() {
+        @Override
+        protected AtomicBoolean childValue(AtomicBoolean isAtLimit) {
+            if (isAtLimit.get()) throw new OutOfMemoryError("unable to create native thread");
+            return isAtLimit;
+        }
+    };
+
+    private final AtomicBoolean isAtLimit = new AtomicBoolean();
     private SerfAgent agent;
     private RpcServer open;
     private RpcServer locked;
@@ -46,6 +59,7 @@ class RpcServerIT {
 
     @BeforeEach
     void start() throws IOException {
+        AT_LIMIT.set(isAtLimit);
         AgentLog log = new AgentLog(Clock.systemUTC(), Ui.plain(new PrintWriter(Writer.nullWriter())), LogLevel.INFO);
         var handlers = new CopyOnWriteArrayList<Consumer<SerfEvent>>();
         SerfNode node = SerfNode.builder()
@@ -64,6 +78,8 @@ class RpcServerIT {
 
     @AfterEach
     void stop() {
+        AT_LIMIT.remove();
+        isAtLimit.set(false);
         open.close();
         locked.close();
         agent.close();
@@ -93,6 +109,38 @@ class RpcServerIT {
             socket.getOutputStream().write(HEX.parseHex(hex));
             InputStream in = socket.getInputStream();
             return HEX.formatHex(in.readNBytes(maxBytes));
+        }
+    }
+
+    @Test
+    void aClientThatGetsNoThreadIsDisconnectedAndTheNextIsServed() throws Exception {
+        AT_LIMIT.remove();
+        isAtLimit.set(true);
+        assertThat(exchange(open, "", 1)).isEmpty();
+        isAtLimit.set(false);
+        assertServes();
+    }
+
+    /** It would wait for its input for ever. */
+    @Test
+    void aHandlerWhoseOutputGetsNoThreadIsKilledAndReported() throws Exception {
+        AgentConfig config = new AgentConfig();
+        config.set("event_handlers", List.of("exec cat"));
+        List<ProcessHandle> before = ProcessHandle.current().children().toList();
+        CompletableFuture<String> error = new CompletableFuture<>();
+        agent.log().addMonitor((level, line) -> {
+            if (level == LogLevel.ERR) error.complete(line);
+        });
+        try (ScriptRunner scripts = new ScriptRunner(agent.log(), timer, config)) {
+            scripts.offer(new SerfEvent.UserEventReceived(1, "deploy", null, false));
+            AT_LIMIT.remove();
+            isAtLimit.set(true);
+            scripts.start(agent);
+
+            assertThat(error.get(10, TimeUnit.SECONDS)).endsWith("'exec cat': unable to create native thread");
+            isAtLimit.set(false);
+            for (ProcessHandle child : ProcessHandle.current().children().toList())
+                if (!before.contains(child)) child.onExit().get(5, TimeUnit.SECONDS);
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 
 /** Reads what an event handler prints, and keeps the end of it. Thread-safe. */
 final class HandlerOutput {
@@ -23,10 +24,16 @@ final class HandlerOutput {
         reader = Thread.ofPlatform().daemon().name("handler-output").unstarted(() -> read(pipe));
     }
 
-    static HandlerOutput read(Process process) {
-        HandlerOutput output = new HandlerOutput(process.getInputStream());
-        output.reader.start();
-        return output;
+    /** Reads the output of a pipeline. If that gets no thread, kills the pipeline, which nobody would ever wait for. */
+    static HandlerOutput read(List<Process> pipeline) throws IOException {
+        try {
+            HandlerOutput output = new HandlerOutput(pipeline.getLast().getInputStream());
+            output.reader.start();
+            return output;
+        } catch (OutOfMemoryError e) { // the process's limit of threads
+            pipeline.forEach(Process::destroyForcibly);
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     private void read(InputStream pipe) {

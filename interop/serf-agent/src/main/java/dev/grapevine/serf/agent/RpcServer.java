@@ -45,10 +45,10 @@ final class RpcServer implements AutoCloseable {
         while (!listener.isClosed()) {
             try {
                 serve(listener.accept());
-            } catch (IOException e) {
+            } catch (IOException | OutOfMemoryError e) {
                 if (listener.isClosed()) return;
                 agent.log().error("agent.ipc: Failed to accept client: " + e.getMessage());
-                // Probably out of file descriptors; back off instead of spinning.
+                // Probably out of file descriptors or threads; back off instead of spinning.
                 java.util.concurrent.locks.LockSupport.parkNanos(100_000_000);
             }
         }
@@ -64,13 +64,19 @@ final class RpcServer implements AutoCloseable {
         agent.count("agent.ipc.accept");
         agent.log().info("agent.ipc: Accepted client: " + session.peer());
         sessions.add(session);
-        Thread.ofPlatform().name("rpc-" + session.peer()).daemon(true).start(() -> {
-            try {
-                session.run();
-            } finally {
-                sessions.remove(session);
-            }
-        });
+        try {
+            Thread.ofPlatform().name("rpc-" + session.peer()).daemon(true).start(() -> {
+                try {
+                    session.run();
+                } finally {
+                    sessions.remove(session);
+                }
+            });
+        } catch (OutOfMemoryError e) { // the process's limit of threads
+            sessions.remove(session);
+            session.close();
+            throw e;
+        }
     }
 
     @Override

@@ -66,7 +66,7 @@ final class ScriptRunner implements AutoCloseable {
             // The JDK closes the pipe of a process that exits, which would kill a daemon that the handler has started.
             List<Process> pipeline = ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder("cat")));
             Process process = pipeline.getFirst();
-            HandlerOutput output = HandlerOutput.read(pipeline.getLast());
+            HandlerOutput output = HandlerOutput.read(pipeline);
             ScheduledFuture<?> slow = timer.schedule(
                     () -> log.warn("agent: Script '" + script + "' slow, execution exceeding 1s"), 1, TimeUnit.SECONDS);
             try {
