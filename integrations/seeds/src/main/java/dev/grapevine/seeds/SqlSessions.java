@@ -134,9 +134,15 @@ final class SqlSessions {
     }
 
     // Closing may wait for a server that has vanished.
-    private synchronized void discard(SqlSession session) {
-        inUse.remove(session);
-        Thread.ofPlatform().daemon().name("grapevine-jdbc-close").start(session::close);
+    private void discard(SqlSession session) {
+        synchronized (this) {
+            inUse.remove(session);
+        }
+        try {
+            Thread.ofPlatform().daemon().name("grapevine-jdbc-close").start(session::close);
+        } catch (OutOfMemoryError e) { // the process's limit of threads; a pool would never get the connection back
+            session.close();
+        }
     }
 
     /** Closes the kept connection, and aborts the calls in flight. A later call connects again. */

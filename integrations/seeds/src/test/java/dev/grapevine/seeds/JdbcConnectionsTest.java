@@ -165,6 +165,27 @@ class JdbcConnectionsTest {
     }
 
     @Test
+    void aPoolGetsItsConnectionBackAlsoAtTheLimitOfThreads() {
+        InheritableThreadLocal<Boolean> atLimit = new InheritableThreadLocal<>() {
+            @Override
+            protected Boolean childValue(Boolean parent) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+        };
+        SqlSessions sessions = new SqlSessions(opaque(pool::getConnection));
+        try {
+            assertThatThrownBy(() -> sessions.call(session -> {
+                        atLimit.set(true);
+                        throw new SQLException("the server is read-only");
+                    }))
+                    .isInstanceOf(SQLException.class);
+        } finally {
+            atLimit.remove();
+        }
+        assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+    }
+
+    @Test
     void aPoolThatGivesUpIsReportedAsBusy() throws SQLException {
         try (Connection theOnlyOne = pool.getConnection()) {
             assertThat(theOnlyOne.isClosed()).isFalse();
