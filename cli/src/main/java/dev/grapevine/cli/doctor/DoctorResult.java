@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param address the address that was checked; null if the name did not resolve
  * @param member the name of the member there; null if it is unknown
  * @param healthy whether no check is degraded or failed
- * @param peerCount the other members that it knows; null if that is unknown
+ * @param peerCount the other members that it knows, except for replaced ones; null if that is unknown
  * @param peers those whose paths were checked
  */
 record DoctorResult(

@@ -7,6 +7,7 @@ import dev.grapevine.inspect.node.ClientTransport;
 import dev.grapevine.management.IdentityReport;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.PeersReport;
+import dev.grapevine.membership.Status;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.PathStatus;
 import dev.grapevine.transport.Reachability;
@@ -17,6 +18,7 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -199,10 +201,15 @@ final class Examination {
         }
         List<PeersReport.Peer> all = session.listPeers();
         if (all == null) return;
-        List<PeersReport.Peer> chosen = PeerFindings.choose(all, maxPeers);
+        // Killed pods stay failed for days. As in 'health --all', those that were replaced are no fault.
+        Set<String> replaced =
+                all.stream().anyMatch(peer -> peer.status() == Status.FAILED) ? session.listReplaced() : Set.of();
+        List<PeersReport.Peer> current =
+                all.stream().filter(peer -> !replaced.contains(peer.name())).toList();
+        List<PeersReport.Peer> chosen = PeerFindings.choose(current, maxPeers);
         try (Progress progress = output.progress("peers", chosen.size()).withLogLines()) {
             List<String> names = chosen.stream().map(PeersReport.Peer::name).toList();
-            peers = new PeerFindings(all.size(), chosen, session.checkPeers(names, progress::stepTo));
+            peers = new PeerFindings(current.size(), chosen, session.checkPeers(names, progress::stepTo));
             findings.addAll(peers.findings());
         }
     }

@@ -3,6 +3,8 @@ package dev.grapevine.cli.doctor;
 import dev.grapevine.inspect.node.Attempt;
 import dev.grapevine.inspect.node.ClientTransport;
 import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.MembersReport;
+import dev.grapevine.management.Paging;
 import dev.grapevine.management.PathsReport;
 import dev.grapevine.management.PeersReport;
 import dev.grapevine.transport.PathStatus;
@@ -11,9 +13,11 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +66,19 @@ final class MemberSession {
             offset = page.nextOffset();
         }
         return null;
+    }
+
+    /** Returns the failed members that have a successor, as far as the member tells. That request needs TCP. */
+    Set<String> listReplaced() {
+        Set<String> replaced = new HashSet<>();
+        if (!contact.tcp().hasResponse()) return replaced;
+        var request = new ManagementRequest.Members("failed", new Paging("", Paging.MAX_LIMIT));
+        MembersReport failed =
+                client.ask(contact.address(), request, true).join().report();
+        if (failed != null)
+            for (MembersReport.MemberInfo member : failed.members())
+                if (!member.successor().isEmpty()) replaced.add(member.name());
+        return replaced;
     }
 
     /** Returns the paths to these peers by name. Some are missing if the member stops responding. */

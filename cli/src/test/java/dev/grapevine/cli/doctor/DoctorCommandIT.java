@@ -213,6 +213,20 @@ class DoctorCommandIT {
     }
 
     @Test
+    void aFailedPeerThatWasReplacedIsNoFaultAndTakesNoPlaceInTheSample() {
+        Grapevine a = start(Grapevine.builder("a"));
+        start(Grapevine.builder("db"));
+        start(Grapevine.builder("web-1")).kill();
+        a.awaitMembers(
+                members -> members.stream().anyMatch(member -> member.status() == Status.FAILED),
+                Duration.ofSeconds(30));
+        nodes.removeLast();
+        start(Grapevine.builder("web-2"));
+
+        assertThat(doctor(a.address(), "--peers=2").hasProblems().out()).contains("checked 2 of 2");
+    }
+
+    @Test
     void aWrongAdvertisedAddressIsNamed() throws IOException {
         try (Grapevine other = Grapevine.builder("other").start()) {
             Grapevine a = start(Grapevine.builder("a").advertise(other.address().toString()));
