@@ -150,15 +150,16 @@ final class RingInstance {
                     false);
         if (members.misconfiguration(settings.expected(), needsSize) instanceof String text)
             return new Warning(text, true);
+        boolean hasOwners = isDraining
+                || goal.weight() > 0
+                || members.live().stream().anyMatch(member -> member.ring().weight() > 0);
+        if (!hasOwners) return new Warning("has no owners: no live member has its tag and a weight above 0", true);
         if (settings.expected() == 0 && !members.failed().isEmpty())
             return new Warning(
                     "is not exclusive, so keys have a second owner if one of these failed members is only partitioned: "
                             + RingMembers.list(members.failed()),
                     false);
-        boolean hasOwners = isDraining
-                || goal.weight() > 0
-                || members.live().stream().anyMatch(member -> member.ring().weight() > 0);
-        return hasOwners ? null : new Warning("has no owners: no live member has its tag and a weight above 0", true);
+        return null;
     }
 
     /** Events do not cover every change. */

@@ -165,6 +165,24 @@ class ManagementReadsTest {
         assertThat(jobs(outsider).status()).isEqualTo("unknown");
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aRingWhoseOwnersHaveAllFailedHasStoppedAndIsNotHealthy(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).tags(Map.of("weight", i == 2 ? "1" : "0")));
+        for (Grapevine node : cluster.nodes()) node.ring("shards");
+        cluster.runFor(ofSeconds(20));
+        assertThat(ask(cluster.node(0), new Rings("", "")).rings())
+                .extracting(RingInfo::status)
+                .containsExactly("running");
+
+        cluster.crash(2);
+        cluster.runFor(ofSeconds(120));
+
+        assertThat(ask(cluster.node(0), new Rings("", "")).rings())
+                .extracting(RingInfo::status, RingInfo::ownedShare)
+                .containsExactly(tuple("stopped", 0.0));
+        assertThat(cluster.node(0).health().reasons().toString()).contains("ring shards has no owners");
+    }
+
     @GrapevineTest(nodes = 2, seeds = 1)
     void everyTypeOfCollectionIsReadWithoutItsCodec(SimulatedCluster cluster) {
         ReplicatedState state = cluster.node(0).state();

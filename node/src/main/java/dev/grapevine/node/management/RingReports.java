@@ -162,6 +162,10 @@ record RingReports(MemberList memberList, RingRegistry rings, Supplier<List<Ring
         if (facts.announced.values().stream().allMatch(ring -> ring.weight() == 0)) return STOPPED;
         if (parts.isEmpty() || !Collections.disjoint(errors.keySet(), facts.announced.keySet()))
             return MemberReports.UNKNOWN;
+        // The weight of a failed member takes no keys.
+        if (facts.parts.keySet().stream()
+                .map(facts.announced::get)
+                .allMatch(ring -> ring == null || ring.weight() == 0)) return STOPPED;
         return owned >= 1 && parts.stream().allMatch(Part::stable) ? "running" : "rebalancing";
     }
 }
