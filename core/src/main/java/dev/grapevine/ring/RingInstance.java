@@ -172,6 +172,10 @@ final class RingInstance {
     }
 
     private void publish(Consumer<Event> events) {
+        // A harmless warning, which may last for days, must not hide a fault.
+        Warning shown = (warning == null || !warning.needsOperator) && ownership.warning() instanceof String text
+                ? new Warning(text, true)
+                : warning;
         RingEvent.Changed state = new RingEvent.Changed(
                 name,
                 ownership.owners(),
@@ -181,8 +185,8 @@ final class RingInstance {
                 hasLeft()
                         ? "this node has left"
                         : ownership.obstacle() instanceof Obstacle obstacle ? obstacle.text() : "",
-                warning != null ? warning.text : Objects.toString(ownership.warning(), ""),
-                warning == null || warning.needsOperator,
+                shown == null ? "" : shown.text,
+                shown == null || shown.needsOperator,
                 Objects.toString(ownership.arbiterFailure(), ""));
         Invariant.check(
                 published == null || state.revocation() >= published.revocation(),

@@ -348,6 +348,18 @@ class RingTest {
                 .contains("ring jobs has keys without an owner until these members release them to this node: node-1");
     }
 
+    @GrapevineTest(nodes = 4, seeds = 1)
+    void aHandOffThatIsHeldUpIsReportedAlsoWhileAMemberIsListedAsFailed(SimulatedCluster cluster) {
+        openAll(cluster);
+        ring(cluster.node(1)).onRevoked(lost -> cluster.runFor(Duration.ofMinutes(5)));
+        Grapevine joiner = cluster.add();
+        ring(joiner);
+        cluster.runFor(Duration.ofSeconds(5));
+        cluster.crash(3);
+        cluster.runFor(Duration.ofSeconds(40));
+        assertThat(joiner.health().reasons().toString()).contains("release them to this node: node-1");
+    }
+
     /** On sockets, a tick that seems late is taken for a pause, which slows the failure detector down. */
     @GrapevineTest(nodes = 3, seeds = 1)
     void aRingSetsNoDeadlineInThePast(SimulatedCluster cluster) {
