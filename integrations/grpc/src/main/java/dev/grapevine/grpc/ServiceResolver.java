@@ -16,7 +16,6 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,9 +27,10 @@ final class ServiceResolver extends NameResolver {
     private static final long INDEX_DELAY_MILLIS = 250; // the registry indexes synced state on another thread
     private static final long RETRY_MILLIS = 5_000; // no event tells that a host name resolves again
 
-    // Given no addresses, round_robin goes on calling the last instances. This policy fails the calls and says why.
-    private static final Map<String, ?> WITHOUT_INSTANCES =
-            Map.of("loadBalancingConfig", List.of(Map.of(RingLoadBalancerProvider.POLICY, Map.of())));
+    // While it has a connection, round_robin ignores an error and an empty list. So this address, on which nothing can
+    // listen, replaces the last instances first. A change of the policy would replace the channel's service config.
+    private static final List<EquivalentAddressGroup> NOWHERE =
+            List.of(new EquivalentAddressGroup(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)));
 
     private final Grapevine node;
     private final String service;
@@ -41,6 +41,7 @@ final class ServiceResolver extends NameResolver {
     private SynchronizationContext.@Nullable ScheduledHandle scheduled;
     private boolean isLookingUp;
     private boolean isOutdated; // something changed during the lookup
+    private boolean hasInstances; // as last reported
     private boolean mayReportNone; // a node that has just started knows no instance yet, so calls wait
 
     ServiceResolver(Grapevine node, String service, Args args) {
@@ -135,12 +136,20 @@ final class ServiceResolver extends NameResolver {
     private void report(Listener2 channel, Lookup lookup) {
         mayReportNone = true;
         if (!lookup.problems().isEmpty()) schedule(RETRY_MILLIS);
-        ResolutionResult.Builder result = ResolutionResult.newBuilder()
-                .setAddressesOrError(StatusOr.fromValue(lookup.endpoints()))
-                .setAttributes(Attributes.newBuilder().set(Lookup.KEY, lookup).build());
-        if (lookup.endpoints().isEmpty())
-            result.setServiceConfig(args.getServiceConfigParser().parseServiceConfig(WITHOUT_INSTANCES));
-        channel.onResult2(result.build());
+        boolean hadInstances = hasInstances;
+        hasInstances = !lookup.endpoints().isEmpty();
+        if (hasInstances) channel.onResult2(result(lookup, StatusOr.fromValue(lookup.endpoints())));
+        else {
+            if (hadInstances) channel.onResult2(result(lookup, StatusOr.fromValue(NOWHERE)));
+            channel.onResult2(result(lookup, StatusOr.fromStatus(lookup.unavailable("is known"))));
+        }
+    }
+
+    private static ResolutionResult result(Lookup lookup, StatusOr<List<EquivalentAddressGroup>> addresses) {
+        return ResolutionResult.newBuilder()
+                .setAddressesOrError(addresses)
+                .setAttributes(Attributes.newBuilder().set(Lookup.KEY, lookup).build())
+                .build();
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.Service;
 import io.grpc.CallOptions;
+import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
@@ -180,6 +181,30 @@ class GrpcIT {
         channel.enterIdle();
         b.node.services().register(b.service.address("localhost"));
         awaitReaches(channel, "a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pick_first", "round_robin", RING_POLICY})
+    void theChannelsServiceConfigAlsoAppliesWithoutInstances(String policy) throws IOException {
+        Map<String, ?> patient = Map.of("name", List.of(Map.of()), "waitForReady", true, "timeout", "0.2s");
+        ManagedChannel channel = open(to("grapevine:///orders")
+                .defaultLoadBalancingPolicy(policy)
+                .defaultServiceConfig(Map.of("methodConfig", List.of(patient))));
+        ManagedChannel plain = open(
+                to("grapevine:///orders").defaultLoadBalancingPolicy(policy).disableServiceConfigLookUp());
+        Backend a = serve("a");
+        for (int round = 0; round < 2; round++) {
+            a.setHealth(Service.Health.PASSING);
+            awaitReaches(channel, "a");
+            awaitReaches(plain, "a");
+
+            a.setHealth(Service.Health.CRITICAL);
+
+            eventually(() -> assertThat(channel.getState(false)).isEqualTo(ConnectivityState.TRANSIENT_FAILURE));
+            assertThatThrownBy(() -> call(channel)).hasMessageStartingWith("DEADLINE_EXCEEDED");
+            eventually(() -> assertThatThrownBy(() -> call(plain))
+                    .hasMessage("UNAVAILABLE: no healthy instance of service orders is known"));
+        }
     }
 
     @Test
