@@ -60,6 +60,26 @@ class JobManagementTest {
         assertThat(shown(cluster.node(0)).nextRun()).endsWith("T03:00:00Z");
     }
 
+    @GrapevineTest(nodes = 3, seeds = 2)
+    @Tag("slow")
+    void aCanaryWithARarerScheduleDropsNoOccurrenceThatAnOutageDelays(SimulatedCluster cluster) {
+        Groups.start(cluster);
+        List<JobRun> runs = new ArrayList<>();
+        group(cluster, 1).jobs().schedule("j", Schedule.cron("*/3 * * * *", ZoneOffset.UTC), runs::add);
+        cluster.eventually("it has run", ofSeconds(200), () -> runs.size() == 1);
+        cluster.runFor(ofSeconds(5));
+        group(cluster, 2).jobs().schedule("j", Schedule.cron("0 0 29 2 *", ZoneOffset.UTC), run -> {});
+        cluster.runFor(ofSeconds(160));
+        Fault outage = cluster.partition(1);
+        cluster.runFor(ofSeconds(100)); // longer than the misfire threshold
+        assertThat(runs).hasSize(1);
+
+        outage.heal();
+
+        cluster.runFor(ofSeconds(60));
+        assertThat(runs).hasSize(2);
+    }
+
     @GrapevineTest(nodes = 3)
     @Tag("slow")
     void aTriggerWithoutAQuorumIsRefusedAndDoesNotRunLater(SimulatedCluster cluster) {

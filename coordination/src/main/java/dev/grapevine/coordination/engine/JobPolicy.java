@@ -75,7 +75,8 @@ public record JobPolicy(
      * @param age for how long this member has had the job
      */
     JobRecord adopt(JobRecord record, JobControl control, long now, long age) {
-        long known = now - Math.min(age, misfireThreshold);
+        // Without a record, earlier occurrences may have run. With one, those after its cursor have not.
+        long known = now - (record.exists() ? age : Math.min(age, misfireThreshold));
         long cursor = cursor(record, control, now);
         if (!record.schedule().equals(schedule)) cursor = Math.max(cursor, Math.min(known, record.next() - 1));
         List<Retry> retries = record.retries();
