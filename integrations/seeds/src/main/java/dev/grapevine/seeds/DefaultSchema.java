@@ -8,9 +8,9 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,25 +26,29 @@ record DefaultSchema(@Nullable String catalog, @Nullable String schema) {
 
     private static final Pattern DATABASE_IN_URL = Pattern.compile("(?i)(?://[^/;?]*/|;database(?:Name)?=)([^/;?]+)");
 
-    /** Returns the table's full name. */
-    String qualify(String table, Connection connection) throws SQLException {
+    /** Returns the full names that the table may have, in the order of the search path; at least one. */
+    List<String> qualify(String table, Connection connection) throws SQLException {
         DatabaseMetaData database = connection.getMetaData();
         List<String> catalogs =
                 database.supportsCatalogsInDataManipulation() ? firstColumn(database.getCatalogs()) : List.of();
         List<String> schemas =
                 database.supportsSchemasInDataManipulation() ? firstColumn(database.getSchemas()) : List.of();
-        if (catalogs.isEmpty() && schemas.isEmpty()) return table;
+        if (catalogs.isEmpty() && schemas.isEmpty()) return List.of(table);
 
         List<String> wantedSchemas = schema == null ? searchPathAtLogin(connection) : List.of(schema);
-        Optional<String> foundSchema = firstAmong(wantedSchemas, schemas);
-        Optional<String> foundCatalog = firstAmong(catalog == null ? namedInUrl(database) : List.of(catalog), catalogs);
-        if (schemas.isEmpty() ? foundCatalog.isEmpty() : foundSchema.isEmpty())
+        List<String> foundSchemas = among(wantedSchemas, schemas).distinct().toList();
+        Optional<String> foundCatalog = among(catalog == null ? namedInUrl(database) : List.of(catalog), catalogs)
+                .findFirst();
+        if (schemas.isEmpty() ? foundCatalog.isEmpty() : foundSchemas.isEmpty())
             throw new SQLException("cannot tell the schema of the table " + table + ": name it as SCHEMA." + table);
 
         String quote = database.getIdentifierQuoteString().strip();
-        return Stream.concat(foundCatalog.stream(), foundSchema.stream())
-                .map(name -> quote + name.replace(quote, quote + quote) + quote + ".")
-                .collect(Collectors.joining("", "", table));
+        UnaryOperator<String> prefix = name -> quote + name.replace(quote, quote + quote) + quote + ".";
+        String inCatalog = foundCatalog.map(prefix).orElse("");
+        if (foundSchemas.isEmpty()) return List.of(inCatalog + table);
+        return foundSchemas.stream()
+                .map(name -> inCatalog + prefix.apply(name) + table)
+                .toList();
     }
 
     private static List<String> searchPathAtLogin(Connection connection) throws SQLException {
@@ -65,12 +69,11 @@ record DefaultSchema(@Nullable String catalog, @Nullable String schema) {
         return url.find() ? List.of(url.group(1)) : List.of();
     }
 
-    private static Optional<String> firstAmong(List<String> wanted, List<String> existing) {
+    private static Stream<String> among(List<String> wanted, List<String> existing) {
         return wanted.stream()
                 .flatMap(name -> existing.contains(name)
                         ? Stream.of(name)
-                        : existing.stream().filter(name::equalsIgnoreCase))
-                .findFirst();
+                        : existing.stream().filter(name::equalsIgnoreCase));
     }
 
     private static List<String> firstColumn(ResultSet rows) throws SQLException {

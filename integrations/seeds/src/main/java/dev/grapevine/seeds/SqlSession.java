@@ -86,8 +86,8 @@ final class SqlSession {
         };
     }
 
-    String qualify(String table) throws SQLException {
-        return table.contains(".") ? table : defaultSchema.qualify(table, connection);
+    List<String> qualify(String table) throws SQLException {
+        return table.contains(".") ? List.of(table) : defaultSchema.qualify(table, connection);
     }
 
     void execute(String sql) throws SQLException {

@@ -43,7 +43,7 @@ final class SqlTable {
         return sessions.call(session -> {
             String table = fullName;
             if (table == null) {
-                table = session.qualify(name);
+                table = locate(session);
                 fullName = table;
             }
             try {
@@ -57,11 +57,23 @@ final class SqlTable {
         });
     }
 
-    // Neither IF NOT EXISTS nor the error code of a missing table is portable.
-    private void createIfMissing(SqlSession session, String table) throws SQLException {
-        String probe = columns.stream()
+    // A schema that is created later may come first in the search path, while other nodes still use the table.
+    private String locate(SqlSession session) throws SQLException {
+        List<String> candidates = session.qualify(name);
+        if (candidates.size() > 1)
+            for (String table : candidates) if (rejectionOf(session, probe(table)) == null) return table;
+        return candidates.getFirst();
+    }
+
+    private String probe(String table) {
+        return columns.stream()
                 .map(column -> column.substring(0, column.indexOf(' ')))
                 .collect(Collectors.joining(", ", "SELECT ", " FROM " + table + " WHERE 1 = 0"));
+    }
+
+    // Neither IF NOT EXISTS nor the error code of a missing table is portable.
+    private void createIfMissing(SqlSession session, String table) throws SQLException {
+        String probe = probe(table);
         if (rejectionOf(session, probe) == null) return;
         String types = String.join(", ", columns).replace(BINARY, session.binaryType());
         String definition = "CREATE TABLE " + table + " (" + types + ", PRIMARY KEY (" + primaryKey + "))";

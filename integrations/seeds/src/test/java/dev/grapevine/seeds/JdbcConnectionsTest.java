@@ -95,6 +95,25 @@ class JdbcConnectionsTest {
     }
 
     @Test
+    void aSchemaThatIsCreatedForTheUserLaterGetsNoSecondTable() throws SQLException {
+        JdbcArbiter.of(pool).compareAndSet("key", null, "one");
+
+        execute("CREATE SCHEMA app");
+
+        assertThat(JdbcArbiter.of(pool).compareAndSet("key", null, "two")).isFalse();
+        assertThat(schemasWithOurTables()).containsExactly("PUBLIC");
+    }
+
+    @Test
+    void theSchemaOfTheUserGetsTheTableIfAnotherOneIsUnreadable() throws SQLException {
+        JdbcArbiter.of(direct).compareAndSet("key", null, "one");
+        execute("ALTER USER app ADMIN FALSE; CREATE SCHEMA app AUTHORIZATION app");
+
+        assertThat(JdbcArbiter.of(pool).read("key")).isEmpty();
+        assertThat(schemasWithOurTables()).containsExactlyInAnyOrder("PUBLIC", "APP");
+    }
+
+    @Test
     void aPoolMayNameTheDriversDataSourceAndHaveAnInitialStatement() throws SQLException {
         try (HikariDataSource named = new HikariDataSource()) {
             named.setDataSourceClassName(JdbcDataSource.class.getName());
