@@ -69,6 +69,10 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
                 clearOnAllMembers((CacheManager) bean);
                 return null;
             }
+            if (call.getMethod().getName().equals("removeCache")
+                    && call.getArguments().length == 1
+                    && call.getArguments()[0] instanceof String removed)
+                disconnect(((CacheManager) bean).getCache(removed));
             Object result = call.proceed();
             return result instanceof Cache cache ? connectOrWarn(cache) : result;
         });
@@ -80,6 +84,11 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
         for (String name : manager.getCacheNames())
             if (manager.getCache(name) instanceof Cache cache)
                 connectOrWarn(cache).clear();
+    }
+
+    private void disconnect(@Nullable Cache cache) {
+        if (cache instanceof CaffeineCache local && connected.remove(local) instanceof ClusterCaffeineCache shared)
+            shared.cluster().close();
     }
 
     /** Lets ahead-of-time processing generate the proxy's class. */

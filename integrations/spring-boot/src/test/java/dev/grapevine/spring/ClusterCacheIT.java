@@ -11,6 +11,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -352,6 +353,22 @@ class ClusterCacheIT {
             assertThat(cache(context, "prices"))
                     .as("a replaced cache would keep its subscriptions and its timer")
                     .isSameAs(prices);
+        });
+    }
+
+    @Test
+    void aRemovedCacheIsNotRetained() {
+        application.run(context -> {
+            CaffeineCacheManager manager = context.getBean(CaffeineCacheManager.class);
+            WeakReference<Object> entries =
+                    new WeakReference<>(cache(context, "tenant-1").getNativeCache());
+
+            manager.removeCache("tenant-1");
+
+            await().until(() -> {
+                System.gc();
+                return entries.refersTo(null);
+            });
         });
     }
 
