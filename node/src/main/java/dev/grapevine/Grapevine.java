@@ -217,7 +217,8 @@ public interface Grapevine extends AutoCloseable {
     CompletableFuture<Void> join(String... seeds);
 
     /**
-     * Replaces this node's tags, which are visible to all members.
+     * Replaces all of this node's tags, which are visible to all members. That includes {@code host} and {@code zone},
+     * which the Spring starter may have set, so start from the present {@link Member#tags}.
      *
      * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the {@code weight} tag
      *     is not a valid {@link Ring} weight
