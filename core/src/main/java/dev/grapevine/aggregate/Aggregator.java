@@ -69,6 +69,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         Double value;
 
         boolean mayAddValue; // in this epoch
+        boolean hasMetPeer; // until then, its epoch says nothing about that of the others
         long epoch;
         int cycles;
         int sequence;
@@ -115,6 +116,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
         /** Follows the smaller leader, and returns a peer's mass. A former leader's weight counts on neither side. */
         Mass followLeader(AggregateMessage remote) {
+            hasMetPeer = true;
             if (remote.leader() < leader) {
                 leader = remote.leader();
                 mass = mass.withWeight(0);
@@ -330,7 +332,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         }
         if (isNewer(message.epoch(), aggregate.epoch)) {
             // Only a node that took part in the epoch before knows that this one has just begun.
-            boolean isNext = message.epoch() == aggregate.nextEpoch();
+            boolean isNext = aggregate.hasMetPeer && message.epoch() == aggregate.nextEpoch();
             completeEpoch(aggregate, message.epoch());
             if (!isNext) aggregate.skipEpoch();
         }

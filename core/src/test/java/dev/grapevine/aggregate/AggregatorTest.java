@@ -114,21 +114,21 @@ class AggregatorTest {
         assertAccurate(cluster, all, 2e-3);
     }
 
-    @ParameterizedTest(name = "{0} ms before the end")
-    @ValueSource(longs = {300, 700, 1_500, 3_000})
-    void aNodeThatStartsLateInAnEpochCountsFromTheNextAndDistortsNothing(long millis) {
+    @ParameterizedTest(name = "{1} ms before the end of epoch {0}")
+    @CsvSource({"2, 700", "2, 1500", "2, 3000", "3, 300", "3, 700", "3, 1500", "3, 3000"})
+    void aNodeThatStartsLateInAnEpochCountsFromTheNextAndDistortsNothing(int epoch, long millis) {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 13);
         double[] values = addNodesWithRandomValues(cluster, 5);
         double sum = Arrays.stream(values).sum();
-        cluster.net.runUntil(3 * EPOCH - millis * 1_000_000);
+        cluster.net.runUntil(epoch * EPOCH - millis * 1_000_000);
         cluster.add(10);
-        cluster.net.runUntil(3 * EPOCH + 2 * SECOND);
+        cluster.net.runUntil(epoch * EPOCH + 2 * SECOND);
         for (AggregateResult result : cluster.results().values()) {
             assertThat(result.count()).isCloseTo(5, within(0.01));
             assertThat(result.sum()).isCloseTo(sum, within(0.01));
         }
 
-        cluster.net.runUntil(4 * EPOCH + 2 * SECOND);
+        cluster.net.runUntil((epoch + 1) * EPOCH + 2 * SECOND);
         double[] all = Arrays.copyOf(values, 6);
         all[5] = 10;
         assertAccurate(cluster, all, 2e-3);
