@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
 import dev.grapevine.DecodingException;
+import dev.grapevine.NodeHealth;
 import dev.grapevine.RingOptions;
 import dev.grapevine.RpcException;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.DistributedLock;
+import dev.grapevine.coordination.Lease;
 import java.io.IOException;
 import java.text.ParseException;
 import java.time.Duration;
@@ -50,6 +52,54 @@ class FailingHandlerTest {
 
         assertThat(locks.getLast().acquire(Duration.ofSeconds(30)).join().isHeld())
                 .isTrue();
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aLossListenerThatThrowsOneDoesNotSilenceTheNext(SimulatedCluster cluster) {
+        Lease lease = Coordination.open(cluster.node(0), "shop", RingOptions.exclusive(1))
+                .lock("stock")
+                .acquire(Duration.ofSeconds(30))
+                .join();
+        AtomicBoolean isTold = new AtomicBoolean();
+        lease.onLost(() -> throwUndeclared(new IOException("no such file")));
+        lease.onLost(() -> isTold.set(true));
+
+        cluster.pause(0);
+        cluster.runFor(Duration.ofSeconds(30));
+        cluster.resume(0);
+
+        cluster.eventually("the second listener is told", Duration.ofSeconds(5), isTold::get);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aHealthCheckThatThrowsOneIsReported(SimulatedCluster cluster) {
+        cluster.node(0).onHealthCheck(() -> {
+            throwUndeclared(new IOException("no such file"));
+            return List.of();
+        });
+
+        assertThat(cluster.node(0).health().reasons())
+                .anySatisfy(reason -> assertThat(reason.message()).contains("no such file"));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aHealthCheckThatThrowsOneEachSecondIsReported(SimulatedCluster cluster) {
+        cluster.node(0).onHealthCheck(new NodeHealth.Check() {
+            @Override
+            public List<NodeHealth.Reason> reasons() {
+                return List.of();
+            }
+
+            @Override
+            public void onSecond() {
+                throwUndeclared(new IOException("no such file"));
+            }
+        });
+
+        cluster.runFor(Duration.ofSeconds(2));
+
+        assertThat(cluster.node(0).health().reasons())
+                .anySatisfy(reason -> assertThat(reason.message()).contains("no such file"));
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)

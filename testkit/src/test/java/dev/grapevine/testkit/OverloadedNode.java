@@ -10,6 +10,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 
 /** A member whose command queue fills up, which in a simulation it otherwise never does. */
 final class OverloadedNode {
@@ -17,6 +18,11 @@ final class OverloadedNode {
 
     /** Adds a member whose queue is full while {@code isFull} holds. */
     static Grapevine addTo(SimulatedCluster cluster, BooleanSupplier isFull) {
+        return addWithDriver(cluster, driver -> rejecting(driver, isFull));
+    }
+
+    /** Adds a member whose driver is wrapped. */
+    static Grapevine addWithDriver(SimulatedCluster cluster, UnaryOperator<Driver> wrapper) {
         Deployment<Environment> environments = cluster.deploy(node -> Environment.current());
         Grapevine replaced = cluster.add();
         VirtualHost host = (VirtualHost) environments.on(replaced);
@@ -24,7 +30,7 @@ final class OverloadedNode {
         cluster.runFor(Duration.ofMillis(1));
         Environment environment = (name, bind, mode) -> proxy(Binding.class, (self, method, arguments) -> {
             Object result = method.invoke(host, arguments);
-            return result instanceof Driver driver ? rejecting(driver, isFull) : result;
+            return result instanceof Driver driver ? wrapper.apply(driver) : result;
         });
         return environment.start(
                 () -> Grapevine.start(replaced.name(), cluster.node(0).address().toString()));
@@ -40,7 +46,7 @@ final class OverloadedNode {
         });
     }
 
-    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 }

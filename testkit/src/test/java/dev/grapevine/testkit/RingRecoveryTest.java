@@ -6,6 +6,8 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Meters;
+import dev.grapevine.Metric;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
 import dev.grapevine.membership.Status;
@@ -13,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,9 +45,22 @@ class RingRecoveryTest {
         monitor.awaitOwners(ofSeconds(5));
     }
 
-    /** The two voters stall in turn, as new JVMs do. The newcomer then gets its keys a second before its vote. */
-    @GrapevineTest(nodes = 3, seeds = 3)
-    void aNewcomerIsStableOnlyOnceTheRingCanLoseAnotherMember(SimulatedCluster cluster) {
+    /** The two voters stall in turn, as new JVMs do. The newcomer may then get its keys a second before its vote. */
+    @Test
+    @Tag("slow")
+    void aNewcomerIsStableOnlyOnceTheRingCanLoseAnotherMember() {
+        int lateVotes = 0;
+        for (long seed = 1; seed <= 4; seed++) {
+            try (SimulatedCluster cluster = SimulatedCluster.of(3, seed)) {
+                cluster.awaitJoined();
+                if (loseAMemberOnceTheNewcomerIsStable(cluster)) lateVotes++;
+            }
+        }
+        assertThat(lateVotes).as("runs in which the keys came before the vote").isPositive();
+    }
+
+    /** Returns whether the newcomer's vote came well after its keys. */
+    private static boolean loseAMemberOnceTheNewcomerIsStable(SimulatedCluster cluster) {
         IntFunction<Ring> ring = index -> cluster.node(index).ring("r", RingOptions.exclusive(3));
         List<Ring> founders = List.of(ring.apply(0), ring.apply(1));
         cluster.runUntil(() -> founders.stream().allMatch(Ring::isStable), ofSeconds(10));
@@ -56,12 +72,19 @@ class RingRecoveryTest {
         cluster.simulation().resume(cluster.host(1));
         cluster.runFor(ofMillis(1_400));
         cluster.simulation().resume(cluster.host(0));
+        cluster.eventually(
+                "the newcomer has keys",
+                ofSeconds(5),
+                () -> IntStream.range(0, 50).anyMatch(i -> newcomer.owns("key-" + i)));
+        cluster.runFor(ofMillis(100));
+        List<Meters.Sample> voters = cluster.node(2).meters().read(Metric.RING_VOTERS::equals);
         cluster.eventually("the newcomer is stable", ofSeconds(5), newcomer::isStable);
 
         cluster.partition(0);
 
         cluster.runFor(ofSeconds(10));
         assertThat(newcomer.unavailableReason()).isEmpty();
+        return voters.getFirst().value() < 3;
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
