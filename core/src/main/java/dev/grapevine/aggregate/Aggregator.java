@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * reply arrives, whatever changed meanwhile. A node that joins during an epoch takes part without mass until the next.
  *
  * <p>Counting nodes requires weight 1 on one node and 0 on all others. Every node starts as its own leader with a
- * random id. A node that learns of a smaller id drops its weight and follows that leader.
+ * random id. A node that learns of a smaller id drops its weight and follows that leader. A node that departs early in
+ * an epoch may take most of the weight with it, so the estimated size is limited to the number of members.
  *
  * <p>A node drops an aggregate after an epoch in which it saw no value for it.
  */
@@ -74,6 +75,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         int cycles;
         int sequence;
         long leader;
+        double maxMembers; // in this epoch
         Mass mass = Mass.NO_VALUE;
         double min = Double.POSITIVE_INFINITY;
         double max = Double.NEGATIVE_INFINITY;
@@ -133,7 +135,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         }
 
         AggregateResult result() {
-            double weight = mass.weight();
+            // More nodes than members means that weight was lost, which would inflate the count and the sum alike.
+            double weight = Math.max(mass.weight(), mass.nodes() / maxMembers);
             boolean hasWeight = weight > 0;
             boolean hasCount = mass.count() > 0;
             return new AggregateResult(
@@ -151,19 +154,22 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     }
 
     private final int cyclesPerEpoch;
+    private final boolean hasPartialView;
     private final RandomGenerator random;
     final Map<String, Aggregate> aggregates = new LinkedHashMap<>();
     private final Timers<Timer> timers = new Timers<>();
     private List<Effect<AggregateMessage>> effects = new ArrayList<>(); // of the current input
     private long nowNanos;
+    private double members; // infinite with a partial view, which sets no limit
 
     /** Creates the protocol; {@code random} must be exclusive to this node. */
-    public Aggregator(RandomGenerator random) {
-        this(CYCLES_PER_EPOCH, random);
+    public Aggregator(boolean hasPartialView, RandomGenerator random) {
+        this(CYCLES_PER_EPOCH, hasPartialView, random);
     }
 
-    Aggregator(int cyclesPerEpoch, RandomGenerator random) {
+    Aggregator(int cyclesPerEpoch, boolean hasPartialView, RandomGenerator random) {
         this.cyclesPerEpoch = cyclesPerEpoch;
+        this.hasPartialView = hasPartialView;
         this.random = random;
     }
 
@@ -179,6 +185,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             List<Effect<AggregateMessage>> effects) {
         this.effects = effects;
         nowNanos = context.nowNanos();
+        members = hasPartialView ? Double.POSITIVE_INFINITY : context.liveMembers();
         switch (input) {
             case Input.Received(Address from, AggregateMessage message) -> onMessage(from, message);
             case Input.CommandReceived(long id, AggregateCommand command) ->
@@ -262,6 +269,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregate.epoch = epoch;
         aggregate.cycles = 0;
         aggregate.leader = random.nextLong() >>> 1;
+        aggregate.maxMembers = members;
         aggregate.mayAddValue = true;
         aggregate.mass = Mass.NO_VALUE.withWeight(1);
         aggregate.min = Double.POSITIVE_INFINITY;
@@ -291,6 +299,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     private void cycle(Aggregate aggregate, ProtocolContext context) {
         timers.set(new Timer.Cycle(aggregate), nowNanos + CYCLE_NANOS);
+        aggregate.maxMembers = Math.max(aggregate.maxMembers, members);
         if (aggregate.cycles >= cyclesPerEpoch) completeEpoch(aggregate, aggregate.nextEpoch());
         if (!aggregates.containsKey(aggregate.name)) return;
         aggregate.cycles++;

@@ -201,7 +201,7 @@ final class ProtocolDispatcher {
                 .withLimits(protocols.limits());
         RumorProtocol rumors =
                 new RumorProtocol(settings.rumors(), protocols.historyNanos(), protocols.bufferBytes(), random.split());
-        Aggregator aggregates = new Aggregator(random.split());
+        Aggregator aggregates = new Aggregator(settings.membership().partialView(), random.split());
         QueryProtocol queries = new QueryProtocol(gossipNanos, random.split());
         CoordinateProtocol coordinateProtocol = new CoordinateProtocol(random.split());
         RandomGenerator stateRandom = random.split();

@@ -15,7 +15,7 @@ final class AggregateCluster {
 
     AggregateCluster(int cyclesPerEpoch, double loss, long latencyNanos, long seed) {
         net = new ProtocolNet<>(
-                AggregateMessage::decode, (self, random) -> new Aggregator(cyclesPerEpoch, random), seed);
+                AggregateMessage::decode, (self, random) -> new Aggregator(cyclesPerEpoch, false, random), seed);
         net.network().loss(loss);
         net.network().delay(latencyNanos, latencyNanos);
     }

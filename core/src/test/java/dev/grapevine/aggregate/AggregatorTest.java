@@ -11,7 +11,9 @@ import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -83,6 +85,40 @@ class AggregatorTest {
         }
         cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
         assertAccurate(cluster, liveValues, 2e-3);
+    }
+
+    @ParameterizedTest(name = "{0} nodes, {1} ms into the epoch")
+    @CsvSource({"5, 400", "5, 800", "20, 400", "20, 800", "20, 1500"})
+    void aNodeThatDepartsWithMuchOfTheWeightInflatesNeitherCountNorSum(int nodes, long millis) {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 14);
+        for (int i = 0; i < nodes; i++) cluster.add(10);
+        cluster.net.runUntil(EPOCH + millis * 1_000_000);
+        Comparator<Aggregator.Aggregate> byWeight = Comparator.<Aggregator.Aggregate>comparingLong(a -> a.leader)
+                .thenComparingDouble(a -> -a.mass.weight());
+        cluster.net.crash(IntStream.range(0, nodes)
+                .boxed()
+                .min(Comparator.comparing(i -> cluster.net.node(i).aggregates.get(NAME), byWeight))
+                .orElseThrow());
+        cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
+        assertThat(cluster.results()).hasSize(nodes - 1);
+        for (AggregateResult result : cluster.results().values()) {
+            assertThat(result.epoch()).isEqualTo(2);
+            assertThat(result.count()).isBetween(nodes - 1.01, nodes + 0.01);
+            assertThat(result.sum()).isCloseTo(10 * result.count(), within(0.01));
+        }
+    }
+
+    @Test
+    void aNodeThatDepartsLateInAnEpochStillCountsInIt() {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 14);
+        double sum = Arrays.stream(addNodesWithRandomValues(cluster, 5)).sum();
+        cluster.net.runUntil(EPOCH + 10 * SECOND);
+        cluster.net.crash(0);
+        cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
+        for (AggregateResult result : cluster.results().values()) {
+            assertThat(result.count()).isCloseTo(5, within(0.01));
+            assertThat(result.sum()).isCloseTo(sum, within(0.01));
+        }
     }
 
     @Test
