@@ -28,8 +28,8 @@ public interface Aggregate {
     CompletableFuture<Void> withdraw();
 
     /**
-     * Returns the latest result. Until the first epoch completes, this is an intermediate result with {@code epoch} 1
-     * and few {@code cycles}. Fails with {@link RejectedException} if this node knows of no contribution.
+     * Returns the latest result. Until there is one, this is an intermediate result of the present epoch, with few
+     * {@code cycles}. Fails with {@link RejectedException} if this node knows of no contribution.
      */
     CompletableFuture<AggregateResult> read();
 

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Mass is conserved under message loss. The responder computes the flow that equalizes both sides, adds it, and
  * sends it back; a retried offer gets the same flow, so it is idempotent. The initiator subtracts the flow when the
  * reply arrives, whatever changed meanwhile. A node that joins during an epoch takes part without mass until the next.
+ * In the first epoch it cannot tell that it is late, so that epoch's result is published only if it has converged.
  *
  * <p>Counting nodes requires weight 1 on one node and 0 on all others. Every node starts as its own leader with a
  * random id. A node that learns of a smaller id drops its weight and follows that leader. A node that departs early in
@@ -51,6 +52,9 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private static final int MAX_PENDING_OFFERS = 8;
     private static final long FIRST_EPOCH = 1;
     private static final int EARLY_DIVISOR = 3; // a first value still counts in the first third of an epoch
+    // A node has converged once no exchange has moved more than this share of its weight for so many cycles.
+    private static final double CONVERGED_SHARE = 0.01;
+    private static final int CONVERGED_CYCLES = 4;
 
     private sealed interface Timer {
         record Cycle(Aggregate aggregate) implements Timer {}
@@ -73,6 +77,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         boolean hasMetPeer; // until then, its epoch says nothing about that of the others
         long epoch;
         int cycles;
+        int lastLargeFlow; // the cycle
         int sequence;
         long leader;
         double maxMembers; // in this epoch
@@ -114,6 +119,11 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             mass = mass.plus(Mass.of(localValue), 1);
             min = Math.min(min, localValue);
             max = Math.max(max, localValue);
+        }
+
+        void addFlow(Mass flow, int sign) {
+            mass = mass.plus(flow, sign);
+            if (Math.abs(flow.weight()) > CONVERGED_SHARE * mass.weight()) lastLargeFlow = cycles;
         }
 
         /** Follows the smaller leader, and returns a peer's mass. A former leader's weight counts on neither side. */
@@ -268,6 +278,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregate.replies.clear();
         aggregate.epoch = epoch;
         aggregate.cycles = 0;
+        aggregate.lastLargeFlow = 0;
         aggregate.leader = random.nextLong() >>> 1;
         aggregate.maxMembers = members;
         aggregate.mayAddValue = true;
@@ -278,8 +289,10 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     }
 
     private void completeEpoch(Aggregate aggregate, long next) {
+        boolean isDistorted =
+                aggregate.epoch == FIRST_EPOCH && aggregate.cycles - aggregate.lastLargeFlow < CONVERGED_CYCLES;
         // A node that joined during the epoch publishes a result too, if it took part in at least half of the cycles.
-        if (2 * aggregate.cycles >= cyclesPerEpoch) {
+        if (2 * aggregate.cycles >= cyclesPerEpoch && !isDistorted) {
             AggregateResult result = aggregate.result();
             aggregate.completed = result;
             effects.add(new Effect.Publish<>(new AggregateCompleted(result)));
@@ -363,7 +376,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         if (reply == null) {
             Mass remote = aggregate.followLeader(offer);
             Mass flow = aggregate.mass.flowFrom(remote);
-            aggregate.mass = aggregate.mass.plus(flow, 1);
+            aggregate.addFlow(flow, 1);
             reply = aggregate.toMessage(true, offer.sequence(), flow);
             aggregate.mergeExtremes(offer);
             if (aggregate.replies.size() >= MAX_CACHED_REPLIES) aggregate.replies.pollFirstEntry();
@@ -378,7 +391,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregate.offered.remove(flow.sequence());
         timers.cancel(new Timer.Retry(aggregate, flow.sequence()));
         Mass moved = aggregate.followLeader(flow);
-        aggregate.mass = aggregate.mass.plus(moved, -1);
+        aggregate.addFlow(moved, -1);
         aggregate.mergeExtremes(flow);
     }
 }

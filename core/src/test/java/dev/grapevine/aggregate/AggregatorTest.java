@@ -170,6 +170,24 @@ class AggregatorTest {
         assertAccurate(cluster, all, 2e-3);
     }
 
+    @ParameterizedTest(name = "{0} ms before its end")
+    @ValueSource(longs = {300, 700, 1_500, 3_000})
+    void aNodeThatStartsLateInTheFirstEpochDistortsNoResult(long millis) {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 13);
+        for (int i = 0; i < 5; i++) cluster.add(10);
+        cluster.net.runUntil(EPOCH - millis * 1_000_000);
+        cluster.add(50);
+        cluster.net.runUntil(EPOCH + 2 * SECOND);
+        for (AggregateResult result : cluster.results().values()) {
+            boolean hasNewcomer = result.max() == 50;
+            assertThat(result.count()).isCloseTo(hasNewcomer ? 6 : 5, within(0.1));
+            assertThat(result.sum()).isCloseTo(hasNewcomer ? 100 : 50, within(2.0));
+        }
+
+        cluster.net.runUntil(3 * EPOCH + 2 * SECOND);
+        assertAccurate(cluster, new double[] {10, 10, 10, 10, 10, 50}, 2e-3);
+    }
+
     @Test
     void everyNodeReportsTheSameMedianOfAFewValuesAndNoQuantileAboveTheLargest() {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.1, SECOND / 1000, 12);
