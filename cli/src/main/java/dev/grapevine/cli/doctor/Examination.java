@@ -230,8 +230,7 @@ final class Examination {
         if (!contact.hasResponse()) return Finding.unknown(check, "needs a response from the member");
         if (contact.identity() == null) return Finding.unknown(check, "inspection is disabled on the member");
         return check.equals("peers")
-                ? Finding.failed(
-                        check, "no-response", "the member has stopped responding", "Check whether it still runs")
+                ? PeerFindings.noResponse("the member has stopped responding")
                 : Finding.unknown(check, "the member has stopped responding");
     }
 

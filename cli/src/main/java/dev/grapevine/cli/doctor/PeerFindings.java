@@ -92,9 +92,15 @@ final class PeerFindings {
                 + (unchecked > 0
                         ? " before the member stopped responding"
                         : paths.size() < known ? " (see --peers)" : "");
+        if (unchecked > 0) return noResponse(scope);
         if (affected > 0)
             return Finding.degraded("peers", "peers-degraded", scope + "; " + affected + " with problems", "See below");
-        return unchecked > 0 || paths.isEmpty() ? Finding.unknown("peers", scope) : Finding.ok("peers", scope);
+        return paths.isEmpty() ? Finding.unknown("peers", scope) : Finding.ok("peers", scope);
+    }
+
+    /** This check is the last, so it reports a member that has stopped responding during any of them. */
+    static Finding noResponse(String detail) {
+        return Finding.failed("peers", "no-response", detail, "Check whether it still runs");
     }
 
     List<PeerPath> paths() {
