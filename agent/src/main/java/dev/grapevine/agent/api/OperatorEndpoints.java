@@ -11,6 +11,7 @@ import dev.grapevine.management.ManagementException;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.ManagementRequest.Mode;
 import dev.grapevine.management.WriteReport;
+import dev.grapevine.runtime.WorkerPool;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.List;
@@ -40,7 +41,7 @@ record OperatorEndpoints(Catalog catalog, AgentControl control, ManagementAccess
             context.res().setContentLength(0);
             context.res().flushBuffer();
         } finally {
-            Thread.ofPlatform().name("leave").start(control::close);
+            WorkerPool.SHARED.execute(control::close); // a new thread would fail at the process's limit of threads
         }
     }
 
