@@ -16,12 +16,13 @@ final class SqlConnector {
     private static final String WRONG_CREDENTIALS = "28"; // a class of SQLSTATE
 
     private final DataSource dataSource;
-    private final long startNanos = System.nanoTime();
+    private final long startNanos;
     private volatile @Nullable Thread borrower;
     private volatile boolean isDone;
 
-    SqlConnector(DataSource dataSource) {
+    SqlConnector(DataSource dataSource, long startNanos) {
         this.dataSource = dataSource;
+        this.startNanos = startNanos;
     }
 
     /** @param drivers the class loader that has the JDBC driver */
@@ -53,11 +54,20 @@ final class SqlConnector {
                 };
     }
 
-    /** Returns whether another attempt would be of no use yet. */
-    boolean isPromising() {
-        return !isDone
-                && (isQueued()
-                        || System.nanoTime() - startNanos < TimeUnit.SECONDS.toNanos(SqlSession.TIMEOUT_SECONDS));
+    boolean isDone() {
+        return isDone;
+    }
+
+    /**
+     * Returns whether another attempt would be of no use yet. JDBC cannot end a login that hangs, so each keeps its
+     * thread and its socket, and the wait grows with their number: to 20 s after two minutes of them, and to four
+     * minutes after an hour.
+     *
+     * @param unfinished the attempts since the last success that have not ended
+     */
+    boolean isPromising(long nowNanos, long unfinished) {
+        long waitSeconds = Math.max(SqlSession.TIMEOUT_SECONDS, unfinished * unfinished / 10);
+        return !isDone && (isQueued() || nowNanos - startNanos < TimeUnit.SECONDS.toNanos(waitSeconds));
     }
 
     private SqlSession connect() throws SQLException {

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -29,17 +30,25 @@ final class SqlSessions {
     private static final long LATE_CALL_NANOS = SECONDS.toNanos(1);
 
     private final DataSource dataSource;
+    private final LongSupplier connectClock;
     private final @Nullable ClassLoader drivers = Thread.currentThread().getContextClassLoader();
     private final Deque<SqlSession> idle = new ArrayDeque<>(); // guarded by this, like everything below
     private final Set<SqlSession> inUse = new HashSet<>();
     private final Queue<Thread> waiting = new ArrayDeque<>();
+    private final Set<SqlConnector> unfinished = new HashSet<>(); // since the last success
     private @Nullable SqlConnector connector;
     private @Nullable Throwable connectFailure; // of the last attempt that has ended
     private long connectFailures;
     private long keepFromNanos = System.nanoTime();
 
     SqlSessions(DataSource dataSource) {
+        this(dataSource, System::nanoTime);
+    }
+
+    /** @param connectClock times the attempts to connect, in nanoseconds */
+    SqlSessions(DataSource dataSource, LongSupplier connectClock) {
         this.dataSource = dataSource;
+        this.connectClock = connectClock;
     }
 
     /** Runs the work on a connection that nobody else uses meanwhile. */
@@ -92,14 +101,19 @@ final class SqlSessions {
     }
 
     private void connect(long startNanos) {
-        if (inUse.size() >= MAX_SESSIONS || (connector != null && connector.isPromising())) return;
-        connector = new SqlConnector(dataSource);
+        if (inUse.size() >= MAX_SESSIONS) return;
+        long nowNanos = connectClock.getAsLong();
+        unfinished.removeIf(SqlConnector::isDone);
+        if (connector != null && connector.isPromising(nowNanos, unfinished.size())) return;
+        connector = new SqlConnector(dataSource, nowNanos);
         connector.start(drivers, session -> onConnected(session, startNanos), this::onConnectFailed);
+        unfinished.add(connector);
     }
 
     private void onConnected(SqlSession session, long startNanos) {
         synchronized (this) {
             connectFailure = null;
+            unfinished.clear(); // or those that never end would slow the recovery from the next outage
         }
         giveBack(session, startNanos);
     }

@@ -8,6 +8,8 @@ import com.zaxxer.hikari.util.Credentials;
 import dev.grapevine.SeedProvider.Context;
 import dev.grapevine.core.Address;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -18,7 +20,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
@@ -202,6 +206,37 @@ class JdbcConnectionsTest {
             atLimit.remove();
         }
         assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+    }
+
+    @Test
+    void loginsThatHangBecomeRareAndStillFindTheDatabaseWhenItIsBack() throws Exception {
+        AtomicLong clock = new AtomicLong();
+        AtomicInteger hung = new AtomicInteger();
+        AtomicBoolean isBack = new AtomicBoolean();
+        try (ServerSocket silence = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            DataSource source = opaque(() -> {
+                if (isBack.get()) return direct.getConnection();
+                hung.incrementAndGet();
+                synchronized (silence) { // so that none looks as if it waited in a pool
+                    silence.accept().close();
+                }
+                throw new SQLException("the test has ended");
+            });
+            SqlSessions sessions = new SqlSessions(source, clock::get);
+
+            for (int second = 0; second < 3_600; second += SqlSession.TIMEOUT_SECONDS) {
+                clock.set(Duration.ofSeconds(second).toNanos());
+                Thread.currentThread().interrupt(); // ends the call's wait
+                assertThatThrownBy(() -> sessions.call(SqlSession::isAlive)).hasMessageContaining("interrupted");
+                Thread.interrupted();
+            }
+            assertThat(hung).hasValueLessThan(50);
+
+            isBack.set(true);
+            clock.addAndGet(Duration.ofMinutes(4).toNanos());
+            assertThat(sessions.call(SqlSession::isAlive)).isTrue();
+            sessions.disconnect();
+        }
     }
 
     @Test
