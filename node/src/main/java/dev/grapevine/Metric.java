@@ -162,7 +162,7 @@ public enum Metric {
     }
 
     private static final Set<String> NAME_TAGS =
-            Set.of("collection", "topic", "method", "ring", "service_name", "cache");
+            Set.of("collection", "topic", "method", "ring", "service_name", "cache", "group", "name", "limiter");
 
     private final Type type;
     private final String description;

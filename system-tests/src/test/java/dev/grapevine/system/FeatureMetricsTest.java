@@ -1,5 +1,6 @@
 package dev.grapevine.system;
 
+import static java.time.Duration.ofDays;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +10,9 @@ import dev.grapevine.RingOptions;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
+import dev.grapevine.coordination.Coordination;
+import dev.grapevine.coordination.RateLimit;
+import dev.grapevine.coordination.Schedule;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
@@ -140,6 +144,31 @@ class FeatureMetricsTest {
         assertThat(registry.get("grapevine.service.instances").meters())
                 .extracting(meter -> meter.getId().getTag("service_name"))
                 .containsExactly("s199");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void limitersAndJobsBeyondTheLimitAreMergedToo(SimulatedCluster cluster) {
+        Coordination group = Coordination.open(observed(cluster), "shop", RingOptions.exclusive(1));
+        group.available(ofSeconds(30)).join();
+        for (int i = 100; i < 200; i++)
+            group.rateLimiter("tenant" + i, RateLimit.of(1, ofSeconds(1)))
+                    .tryAcquire("key")
+                    .join();
+        assertThat(registry.get("grapevine.rate.limit.decisions").meters().size())
+                .isEqualTo(65);
+        assertThat(value("rate.limit.decisions", "limiter", "_other")).isEqualTo(36);
+
+        for (int i = 100; i < 170; i++) {
+            group.jobs().schedule("tenant" + i, Schedule.fixedRate(ofDays(1)), run -> {
+                throw new IllegalStateException("on purpose");
+            });
+            group.jobs().trigger("tenant" + i).join();
+        }
+        cluster.runFor(ofSeconds(10));
+        assertThat(registry.get("grapevine.job.runs").meters().size()).isEqualTo(65);
+        assertThat(value("job.since.failure", "name", "_other"))
+                .as("the age of the latest failure, which the alert needs, and not the sum of all")
+                .isBetween(9.0, 12.0);
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)

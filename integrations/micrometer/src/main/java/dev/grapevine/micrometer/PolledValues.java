@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 
 /** The gauges and totals of a node, by series. They are cached briefly, so that one scrape reads the node once. */
@@ -49,11 +50,13 @@ final class PolledValues {
         List<Sample> samples = meters.read(wanted);
         names.retain(samples);
         Map<Series, Double> values = new HashMap<>();
-        for (Sample sample : samples)
-            values.merge(
-                    names.seriesOf(sample),
-                    sample.value(),
-                    sample.metric().type() == Metric.Type.RATIO ? Math::max : Double::sum);
+        for (Sample sample : samples) values.merge(names.seriesOf(sample), sample.value(), mergerOf(sample.metric()));
         return values;
+    }
+
+    /** Shares and ages do not add up, so merged names show the worst of them. */
+    private static BinaryOperator<Double> mergerOf(Metric metric) {
+        if (metric == Metric.JOB_SINCE_FAILURE) return Math::min;
+        return metric.type() == Metric.Type.RATIO ? Math::max : Double::sum;
     }
 }
