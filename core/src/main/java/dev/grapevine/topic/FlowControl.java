@@ -94,6 +94,15 @@ final class FlowControl {
         return Math.max(MIN_WINDOW_BYTES, totalBytes / Math.max(1, busyUntilNanos.size()));
     }
 
+    /** Returns the window that a publisher would have if every member were busy. */
+    long leastWindowBytes() {
+        return Math.max(MIN_WINDOW_BYTES, totalBytes / context.liveMembers);
+    }
+
+    boolean isBusy(PublisherLog log) {
+        return busyUntilNanos.get(log.key) instanceof Long untilNanos && context.nowNanos < untilNanos;
+    }
+
     /**
      * Returns the log that gives up its first batch while even the oldest one is young: that log or a busy one. Publishers that
      * start together do not know their shares yet, so what is still awaited goes last. Otherwise a log gives way if it holds a
@@ -136,18 +145,21 @@ final class FlowControl {
 
     /** Handles a batch that was just published or received. */
     void onBatch(PublisherLog log, Batch batch) {
-        if (batch.end().offset() % BUSY_BYTES < batch.weight()) {
+        // A burst shows in its first batch, and those who start at the same time must learn of it early.
+        if (batch.weight() >= SendWindow.FLOW_BYTES || batch.end().offset() % BUSY_BYTES < batch.weight()) {
             busyUntilNanos.putLast(log.key, context.nowNanos + TopicProtocol.CUT_OFF_NANOS);
             if (busyUntilNanos.size() > totalBytes / MIN_WINDOW_BYTES) busyUntilNanos.pollFirstEntry();
         }
         if (!log.isReliable()) return; // it takes its share of the buffer, but waits for nobody
         if (!fetchedNanos.isEmpty() && hasSilentLink(log)) linkFetchers();
         long startOffset = Math.max(0, log.endOffset() - batch.weight());
-        long initialBytes = Math.max(MIN_INITIAL_BYTES, windowBytes() / 8);
+        long windowBytes = windowBytes();
+        long initialBytes = Math.max(MIN_INITIAL_BYTES, windowBytes / 8);
         for (PublisherLog.Link link : log.links(context.neighbors)) {
             // The parent reports no limit, and would otherwise seem far behind as soon as the tree changes.
             if (counts(log, link)) link.window.openIfNew(startOffset, initialBytes);
             else link.window.open(startOffset, initialBytes);
+            link.window.shrink(windowBytes, shareLimit(log, link.ackedUpTo()));
             // A child's acks bring its limit unasked.
             if (!link.child && counts(log, link) && link.window.takeRefresh(log.endOffset()))
                 context.send(link.peer, new TopicMessage.WindowProbe(log.key));
@@ -232,14 +244,17 @@ final class FlowControl {
         PublisherLog.Link link = log.linkOrNull(from);
         if (link == null && context.topology.isStable()) noteFetcher(from);
         if (link == null || !log.isReliable()) return;
-        // A neighbor that is stalled may not know of the other busy publishers, but this node retains only this log's
-        // share for it.
-        long limit = log.retained.get(acked.low() + 1) instanceof PublisherLog.Retained next
-                ? Math.min(acked.limit(), next.data.start().offset() + windowBytes())
-                : acked.limit();
+        long limit = Math.min(acked.limit(), shareLimit(log, acked.low()));
         link.window.onAck(limit, log.endOffset(), context.nowNanos);
         link.window.onPaused(acked.paused(), context.nowNanos);
         probeLaterIfClosed(log, link);
+    }
+
+    /** A neighbor may not have known of the other busy publishers, but this node retains only this log's share for it. */
+    private long shareLimit(PublisherLog log, long ackedUpTo) {
+        return log.retained.get(ackedUpTo + 1) instanceof PublisherLog.Retained next
+                ? next.data.start().offset() + windowBytes()
+                : Position.MAX_OFFSET;
     }
 
     private long closedForNanos(PublisherLog log, PublisherLog.Link link) {

@@ -11,6 +11,7 @@ final class NeighborWindow {
     private static final long NEVER = Long.MAX_VALUE;
     private static final long UNKNOWN = -1;
 
+    private long openOffset;
     private long initialLimit = UNKNOWN;
     private long reportedLimit = UNKNOWN;
     private long refreshOffset = NEVER; // where half of the window is used
@@ -27,8 +28,16 @@ final class NeighborWindow {
     /** Starts afresh, as with a new neighbor. */
     void open(long endOffset, long bytes) {
         closedNanos = NEVER;
+        openOffset = endOffset;
         initialLimit = endOffset + bytes;
         refreshOffset = endOffset + bytes / 2;
+    }
+
+    /** Lowers the limits, since the publisher's share has shrunk to {@code bytes}, which end at {@code limit}. */
+    void shrink(long bytes, long limit) {
+        initialLimit = Math.min(initialLimit, openOffset + bytes);
+        reportedLimit = Math.min(reportedLimit, limit);
+        if (refreshOffset != NEVER) refreshOffset = Math.min(refreshOffset, limit() - bytes / 2);
     }
 
     /** Returns the offset below which a batch may start. */

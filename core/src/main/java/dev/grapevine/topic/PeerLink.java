@@ -245,6 +245,10 @@ final class PeerLink {
         return heardNanos < replacedNanos && context.nowNanos - replacedNanos < TopicProtocol.CUT_OFF_NANOS;
     }
 
+    boolean isPending(BatchId id) {
+        return inFlight.containsKey(id) || pushes.containsKey(id);
+    }
+
     /** Returns the batches in flight, oldest first. */
     Map<BatchId, InFlight> inFlight() {
         return Collections.unmodifiableMap(inFlight);

@@ -26,6 +26,7 @@ final class PublishQueue {
         final PublisherLog log;
         final long startNanos;
         final Map<String, Report> reported = new LinkedHashMap<>(); // the latest of each live member, by name
+        long burstOffset; // where it became busy
         long inquireNanos = Long.MIN_VALUE; // earliest time of the next inquiry
         long lowestAsked = Long.MAX_VALUE; // the lowest batch number counted since the last inquiry
 
@@ -40,6 +41,8 @@ final class PublishQueue {
     private static final long MAX_GRANTED_BYTES = 1 << 20;
     // A log that has been idle this long is not counted.
     private static final long GRANT_NANOS = PeerLink.FLOW_NANOS;
+    // A burst grows by a quarter per ack of a child. Doubling would outrun the news of other bursts, which take several hops.
+    private static final int SLOW_START_DIVISOR = 4;
     private static final int MAX_INQUIRIES = 1_024;
 
     private final TopicContext context;
@@ -159,6 +162,7 @@ final class PublishQueue {
             grantedBytes -= grants.pollFirstEntry().getValue().bytes;
         long budgetBytes = Math.min(MAX_GRANTED_BYTES, context.settings.windowBytes() / 2);
         long bytes = Math.clamp(creditBytes(local), 0, (budgetBytes - grantedBytes) / 2);
+        bytes = Math.min(bytes, flow.leastWindowBytes()); // it may be used long after this burst, to start the next
         if (bytes > 0) grants.put(local.log.key, new Grant(bytes, context.nowNanos));
         grantedBytes += bytes;
         return bytes;
@@ -181,11 +185,12 @@ final class PublishQueue {
     /** Returns how much may be published on a log now; zero or less if it must wait. */
     private long creditBytes(LocalLog local) {
         PublisherLog log = local.log;
+        if (!flow.isBusy(log)) local.burstOffset = log.endOffset();
         int children = 0;
         long roomBytes = SendWindow.MAX_BYTES;
         for (PublisherLog.Link link : log.links()) {
             if (!link.child || log.isReliable() && sender.isSilent(link.peer)) continue;
-            long bytes = sender.roomBytes(link.peer);
+            long bytes = Math.min(sender.roomBytes(link.peer), slowStartBytes(local, link));
             // Reliable batches can wait for a slower child, within its limit. Best-effort ones would be evicted.
             roomBytes = children++ > 0 && log.isReliable() ? Math.max(roomBytes, bytes) : Math.min(roomBytes, bytes);
         }
@@ -196,6 +201,20 @@ final class PublishQueue {
                 && context.nowNanos - local.startNanos
                         < context.adaptiveTimeout(16 * context.settings.ackTimeoutNanos());
         return awaitsTree ? 0 : Math.min(roomBytes, flow.creditBytes(log));
+    }
+
+    /**
+     * Returns how much more a child may be sent, as in TCP's slow start (RFC 5681): what every member could send at once, and
+     * a part of what it has acked of this burst. Meanwhile this node hears of other bursts, and its window shrinks to its share.
+     */
+    private long slowStartBytes(LocalLog local, PublisherLog.Link child) {
+        PublisherLog log = local.log;
+        PublisherLog.Retained unacked = log.isReliable() ? log.retained.get(child.ackedUpTo() + 1) : null;
+        // No ack may be due from a child that is catching up.
+        if (unacked == null || !sender.isPending(log, unacked.data.number(), child.peer)) return SendWindow.MAX_BYTES;
+        long ackedOffset = unacked.data.start().offset();
+        long grownBytes = Math.max(0, ackedOffset - local.burstOffset) / SLOW_START_DIVISOR;
+        return ackedOffset + flow.leastWindowBytes() + grownBytes - log.endOffset();
     }
 
     /** Switches to a new generation, after this node's was superseded or used by another process. */

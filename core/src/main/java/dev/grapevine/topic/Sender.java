@@ -30,6 +30,12 @@ record Sender(TopicContext context, GapRepair gapRepair) {
         return link == null ? SendWindow.MAX_BYTES : link.roomBytes();
     }
 
+    /** Returns whether a batch waits for the link to a peer, or for that peer's ack. */
+    boolean isPending(PublisherLog log, long number, Address peer) {
+        PeerLink link = context.peers.get(peer);
+        return link != null && link.isPending(new BatchId(log.key, number));
+    }
+
     /** Returns whether a child has answered neither pushes nor probes for as long as a member may hold a publisher back. */
     boolean isSilent(Address child) {
         PeerLink link = context.peers.get(child);

@@ -277,17 +277,21 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 1, CUT_OFF);
     }
 
-    /** Each sends a window of its own before it hears of the others, which together is twice what a node retains. */
-    @GrapevineTest(nodes = 20, seeds = 1)
+    /**
+     * Each has published before, and holds a whole window. Together they send four times the 8 MiB that a node retains, which
+     * is the documented 256 KiB for each.
+     */
+    @GrapevineTest(nodes = 32, seeds = 1)
     @Tag("slow")
-    void publishersThatStartTogetherLoseNothing(SimulatedCluster cluster) {
+    void publishersThatBurstTogetherLoseNothing(SimulatedCluster cluster) {
         List<Subscriber> subscribers = subscribe(cluster, 4 * SMALL_HEAP);
-        cluster.runFor(Duration.ofSeconds(1));
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < 32; i++) {
             cluster.simulation().bandwidth(cluster.host(i), 125_000_000);
-            new Publisher(cluster, i, 20, 50_000);
+            new Publisher(cluster, i, 1, 8);
         }
-        awaitAll(cluster, subscribers, 20 * 20, CUT_OFF);
+        awaitAll(cluster, subscribers, 32, CUT_OFF);
+        for (int i = 0; i < 32; i++) new Publisher(cluster, i, 20, 50_000);
+        awaitAll(cluster, subscribers, 32 + 32 * 20, CUT_OFF);
     }
 
     /** Up to three floods and a trickle, while one fault lasts for less than the cut-off time or a node crashes. */
