@@ -133,7 +133,11 @@ final class HistoryGuard {
     private Lineage lineage() {
         Set<Long> passed = new TreeSet<>(checkpoints.inherited());
         passed.addAll(checkpoints.passed().keySet());
-        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, behindMillis != 0);
+        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, behindMillis != 0, hasData());
+    }
+
+    private boolean hasData() {
+        return context.store.visible.usage.collectionCount() > 0;
     }
 
     void onHandshake(Address from, Handshake handshake) {
@@ -259,7 +263,7 @@ final class HistoryGuard {
         if (checkpoints.horizon().cluster() == 0) {
             if (checkpoints.horizon().wallMillis() == 0 && context.store.logs.hasShared())
                 checkpoints.setHorizon(new Horizon(0, 0, Math.max(1, context.clock.wallMillis())));
-            if (context.store.visible.usage.collectionCount() > 0
+            if (hasData()
                     && !context.node().isAwaitingSeeds()
                     && context.view.selfIndex() == 0
                     && context.view.size()

@@ -10,8 +10,9 @@ import java.util.List;
  * @param passed the ids of the checkpoints that it may take as its horizon, ascending
  * @param resumedMillis see {@link HistoryGuard#resumedMillis}
  * @param isBehind whether it has yet to catch up since it started, or has had no memory for all of the state
+ * @param hasData whether it holds anything in the application's maps, sets or counters
  */
-record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean isBehind) {
+record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean isBehind, boolean hasData) {
     /** Returns whether this replica has the other's horizon, or has caught up with it. */
     boolean canFollow(Lineage other) {
         return horizon.id() == other.horizon.id() || passed.contains(other.horizon.checkpoint());
@@ -23,7 +24,8 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean i
 
     /**
      * Returns whether this replica's state began by itself, as a newcomer's or on one side of a partition, and can become
-     * part of the other's. That must not have forgotten anything since.
+     * part of the other's. That must not have forgotten anything since. Installations are kept apart for the sake
+     * of the newer one's data, so one without any joins the older.
      */
     boolean canJoin(Lineage other) {
         if (isNew()
@@ -34,7 +36,7 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean i
                 && other.horizon.cluster() != 0
                 && horizon.foundedMillis() > Horizon.millisOf(other.horizon.checkpoint())
                 && (horizon.cluster() == 0
-                        || horizon.cluster() > other.horizon.cluster() && !isOtherInstallation(other));
+                        || horizon.cluster() > other.horizon.cluster() && !(hasData && isOtherInstallation(other)));
     }
 
     /** A side that runs writes checkpoints, so one without any has only just begun, whatever its wall clock said. */
@@ -59,6 +61,13 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean i
                 horizon.visitFields(f),
                 Checkpoint.visitIds(passed, f),
                 f.varint(resumedMillis, 0, Horizon.MAX_MILLIS),
-                f.flag(isBehind));
+                f.flag(isBehind),
+                hasData);
+    }
+
+    /** Visits the optional field at the end of a handshake. Only a 1 there means that the sender has no data. */
+    Lineage visitHasData(Fields f) {
+        boolean isEmpty = f.hasMore(!hasData) && f.u8(1) == 1;
+        return new Lineage(horizon, passed, resumedMillis, isBehind, !isEmpty);
     }
 }

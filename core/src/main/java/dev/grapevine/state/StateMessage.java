@@ -276,7 +276,7 @@ public sealed interface StateMessage extends Encodable {
                 new TimeRequest(),
                 new TimeReply(0, false),
                 new Audit(new AuditMessage.Verify(0)),
-                new Handshake(new Lineage(Horizon.NONE, List.of(), 0, false), false),
+                new Handshake(new Lineage(Horizon.NONE, List.of(), 0, false, true), false),
                 new Stamped(Stamp.NONE, new TimeRequest()));
         private static final List<StateMessage> WRAPPED = ALL.subList(0, ALL.size() - 1);
     }
@@ -337,7 +337,10 @@ public sealed interface StateMessage extends Encodable {
             case TimeRequest request -> request;
             case TimeReply(long epochMillis, boolean hasStepped) ->
                 new TimeReply(f.u48(epochMillis), f.flag(hasStepped));
-            case Handshake(Lineage lineage, boolean isReply) -> new Handshake(lineage.visitFields(f), f.flag(isReply));
+            case Handshake(Lineage lineage, boolean isReply) -> {
+                Handshake head = new Handshake(lineage.visitFields(f), f.flag(isReply));
+                yield new Handshake(head.lineage().visitHasData(f), head.isReply());
+            }
             case Stamped(Stamp stamp, StateMessage message) ->
                 new Stamped(
                         stamp.visitFields(f),

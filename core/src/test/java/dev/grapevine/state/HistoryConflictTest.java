@@ -15,7 +15,7 @@ class HistoryConflictTest {
     private int handshakes;
 
     private void hear(int peer, Horizon horizon, boolean isBehind) {
-        node.receive(peer, new Handshake(new Lineage(horizon, List.of(), 0, isBehind), true));
+        node.receive(peer, new Handshake(new Lineage(horizon, List.of(), 0, isBehind, true), true));
         handshakes += node.sent(Handshake.class).size();
     }
 

@@ -14,8 +14,11 @@ import dev.grapevine.LwwMap;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.ORSet;
 import dev.grapevine.PNCounter;
+import dev.grapevine.RingOptions;
 import dev.grapevine.StateBackup;
 import dev.grapevine.WriteResult;
+import dev.grapevine.coordination.Coordination;
+import dev.grapevine.coordination.Schedule;
 import dev.grapevine.core.Effect;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
@@ -719,6 +722,33 @@ class SeparationTest {
 
         assertAllHave(0, "kept");
         assertThat(nodesThatSetAside()).containsExactly(2);
+    }
+
+    @ParameterizedTest(name = "the volumes ran for {0} minutes")
+    @ValueSource(ints = {0, 15})
+    @Tag("slow")
+    void podsThatHaveOnlyRunJobsMergeWithTheVolumesThatStartLater(int minutes) {
+        start(SEPARATION);
+        stop(4, 5);
+        removeMalloryAndReplacePods(0);
+        cluster.runFor(ofMinutes(minutes));
+        stop(0, 1, 2, 3);
+        cluster.runFor(ofDays(1));
+        for (int pod = 0; pod < 2; pod++)
+            Coordination.open(cluster.start(pod), "billing", RingOptions.exclusive(2))
+                    .jobs()
+                    .schedule("invoices", Schedule.fixedRate(ofSeconds(5)), run -> {});
+        cluster.runFor(ofSeconds(90));
+
+        cluster.start(2);
+        cluster.runFor(ofSeconds(30));
+        assertThat(nodesThatSetAside()).isEmpty();
+        cluster.start(3);
+
+        assertAllHave(0, "kept");
+        cluster.runFor(BEYOND);
+        assertAllHave(0, "kept");
+        assertThat(nodesThatSetAside()).isEmpty();
     }
 
     @Test
