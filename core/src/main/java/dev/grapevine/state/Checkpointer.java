@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class Checkpointer {
     // So much later than maxSeparation is something forgotten at most. A choice against the writes of an idle cluster.
     private static final int CHECKPOINTS_PER_SEPARATION = 64;
+    // A choice: a running cluster may be late with a checkpoint by an interval or two, but not by more.
+    private static final int MAX_RUNNING_INTERVALS = 4;
     private static final int MEMORY_SHARE = 4; // of the limit for data, on top of it; a quarter of that for LwwDeletes
     private static final int MEMORY_SHARE_FOR_LAGGARDS = 2; // twice as much, while a member is catching up
     private static final int OBJECT_BYTES = 256; // of a retired origin's log, or of a delete that is an entry
@@ -151,6 +153,22 @@ final class Checkpointer {
                 && nowMillis - checkpoint.wallMillis() >= context.settings.maxSeparationNanos() / 1_000_000;
     }
 
+    /**
+     * Returns the id of the last checkpoint since which the cluster has run for {@code maxSeparation}; 0 for none. A
+     * long time without checkpoints was a stop of all members, or a step of their clocks.
+     */
+    private long lastOutlived(long nowMillis) {
+        long leftMillis = context.settings.maxSeparationNanos() / 1_000_000;
+        long laterMillis = nowMillis;
+        for (Checkpoint checkpoint : checkpoints.passed().descendingMap().values()) {
+            leftMillis -= Math.clamp(
+                    laterMillis - checkpoint.wallMillis(), 0, MAX_RUNNING_INTERVALS * intervalNanos() / 1_000_000);
+            if (leftMillis <= 0) return checkpoint.id();
+            laterMillis = checkpoint.wallMillis();
+        }
+        return 0;
+    }
+
     /** Returns the last checkpoint to forget now; null for none. */
     private @Nullable Checkpoint nextHorizon(long nowMillis) {
         if (laggards.exist() && bytes() <= limit.lowest().dataBytes() / MEMORY_SHARE_FOR_LAGGARDS) return null;
@@ -158,9 +176,11 @@ final class Checkpointer {
                 checkpoints.cuts().stream().filter(cut -> cut.id() <= settled).toList();
         boolean shortens = bytes() > maxBytes() && context.nowNanos - shortenedNanos >= context.settings.collectNanos();
         int count = shortens ? Math.ceilDiv(cuts.size(), SHARE_FORGOTTEN_AT_ONCE) : 0;
-        while (count < cuts.size() && isOld(cuts.get(count), nowMillis)) count++;
+        long outlived = lastOutlived(nowMillis);
+        int end = (int) cuts.stream().filter(cut -> cut.id() <= outlived).count();
+        while (count < end && isOld(cuts.get(count), nowMillis)) count++;
         // A clock that was ahead must not hold back the checkpoints after its own.
-        for (int i = count; i < cuts.size(); i++)
+        for (int i = count; i < end; i++)
             if (isOld(cuts.get(i), nowMillis) && cuts.get(count).wallMillis() > nowMillis) return cuts.get(i);
         return count == 0 ? null : cuts.get(count - 1);
     }

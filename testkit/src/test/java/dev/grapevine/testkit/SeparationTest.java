@@ -707,6 +707,25 @@ class SeparationTest {
         assertThat(nodesThatSetAside()).isEmpty();
     }
 
+    @Test
+    @Tag("slow")
+    void aFullStopDoesNotCountEitherOnceTheOthersHaveRunAgain() {
+        start(SEPARATION);
+        stop(4, 5);
+        cluster.runFor(ofSeconds(30));
+        stop(2);
+        removeMalloryAndReplacePods(0);
+        stop(0, 1, 3);
+        cluster.runFor(ofDays(30));
+        cluster.start(3);
+        cluster.runFor(ofMinutes(5));
+
+        cluster.await(cluster.start(2).initialSync());
+
+        assertAllHave(3, "kept");
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+
     @ParameterizedTest(name = "the old one ran for {0} minutes")
     @ValueSource(ints = {0, 15})
     @Tag("slow")
@@ -775,13 +794,32 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
-    void aLoneMemberWhoseClockJumpsAheadGivesWayToTheOthers() {
+    void aLoneMemberWhoseClockJumpsAheadOnceIsMerged() {
         start(SEPARATION);
         stop(3, 4, 5);
         Fault partition = cluster.partition(2);
         removeMalloryAndReplacePods(2);
         cluster.simulation().setWallOffset(cluster.host(2), ofDays(400).toMillis());
         cluster.runFor(ofMinutes(1));
+
+        partition.heal();
+        cluster.runFor(ofMinutes(2));
+
+        assertAllHave(0, "kept", "version");
+        assertThat(nodesThatSetAside()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void aLoneMemberWhoseClockKeepsJumpingAheadGivesWayToTheOthers() {
+        start(SEPARATION);
+        stop(3, 4, 5);
+        Fault partition = cluster.partition(2);
+        removeMalloryAndReplacePods(2);
+        for (int days = 20; days <= 400; days += 20) {
+            cluster.simulation().setWallOffset(cluster.host(2), ofDays(days).toMillis());
+            cluster.runFor(ofSeconds(12));
+        }
 
         partition.heal();
         cluster.eventually(
