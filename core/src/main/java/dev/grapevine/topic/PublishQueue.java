@@ -41,7 +41,8 @@ final class PublishQueue {
     private static final long MAX_GRANTED_BYTES = 1 << 20;
     // A log that has been idle this long is not counted.
     private static final long GRANT_NANOS = PeerLink.FLOW_NANOS;
-    // A burst grows by a quarter per ack of a child. Doubling would outrun the news of other bursts, which take several hops.
+    // A burst grows by a quarter per ack of a child. Doubling would outrun the news of other bursts, which take several
+    // hops.
     private static final int SLOW_START_DIVISOR = 4;
     private static final int MAX_INQUIRIES = 1_024;
 

@@ -316,8 +316,8 @@ class EventLoopIT {
             SocketDriver hog = start(new ScriptedMachine(), settings().filter(slow));
             effects.add(new Effect.SendDatagram(hog.address(), bytes("x")));
         }
-        effects.add(
-                new Effect.OpenStream(1, start(ScriptedMachine.echo(), settings()).address(), 100_000_000));
+        effects.add(new Effect.OpenStream(
+                1, start(ScriptedMachine.echo(), settings()).address(), 100_000_000));
         perform(driver, effects.toArray(Effect[]::new));
         machine.await(Input.StreamConnected.class);
 
