@@ -35,9 +35,10 @@ final class NeighborWindow {
 
     /** Lowers the limits, since the publisher's share has shrunk to {@code bytes}, which end at {@code limit}. */
     void shrink(long bytes, long limit) {
+        long before = limit();
         initialLimit = Math.min(initialLimit, openOffset + bytes);
         reportedLimit = Math.min(reportedLimit, limit);
-        if (refreshOffset != NEVER) refreshOffset = Math.min(refreshOffset, limit() - bytes / 2);
+        if (limit() < before && refreshOffset != NEVER) refreshOffset = Math.min(refreshOffset, limit() - bytes / 2);
     }
 
     /** Returns the offset below which a batch may start. */
