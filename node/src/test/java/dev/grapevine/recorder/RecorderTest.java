@@ -176,7 +176,7 @@ class RecorderTest {
     }
 
     @Test
-    @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // ends a hang, and says nothing about speed
     void closingEndsAlthoughTheDiskHangs() {
         var waiting = new ConcurrentLinkedQueue<Runnable>();
         Recorder recorder =

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** How the arbiter and the seeds get their connections; {@code PostgresConnectionsIT} has the faults of a real server. */
-class JdbcConnectionsTest {
+class JdbcConnectionsIT {
     private static final Context NODE = new Context("shop", "a", Address.loopback(1), Duration.ofMinutes(1), false);
 
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID();

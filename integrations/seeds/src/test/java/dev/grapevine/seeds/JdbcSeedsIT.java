@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class JdbcSeedsTest {
+class JdbcSeedsIT {
     private static Context node(String cluster, String name, int port) {
         return new Context(cluster, name, Address.loopback(port), Duration.ofMinutes(1), false);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Other SQL dialects, as H2 imitates them; {@code PostgresIT} in the system tests runs a real server. */
-class JdbcBackingStoreTest {
+class JdbcBackingStoreIT {
     private static final long TIME = Long.MAX_VALUE - 10;
 
     @ParameterizedTest

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Other SQL dialects, as H2 imitates them; {@code PostgresIT} in the system tests runs a real server. */
-class JdbcArbiterTest {
+class JdbcArbiterIT {
     @ParameterizedTest
     @ValueSource(strings = {"Regular", "MySQL", "Oracle", "MSSQLServer", "DB2"})
     void keysAndValuesAreComparedExactlyWhateverTheCollation(String mode) throws SQLException {

@@ -21,13 +21,12 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ServiceStoreTest {
+class ServiceStoreIT {
     @TempDir
     Path directory;
 
@@ -91,7 +90,6 @@ class ServiceStoreTest {
     }
 
     @Test
-    @Tag("slow")
     void aSmallChangeAppendsLittleAndTheFileStaysBounded() throws IOException {
         Map<String, Entry> written;
         try (ServiceStore store = new ServiceStore(directory)) {
@@ -113,7 +111,6 @@ class ServiceStoreTest {
     }
 
     @Test
-    @Tag("slow")
     void aFailedWriteIsReportedToTheCallerAndToHealthAndMadeUpFor() throws IOException {
         try (ServiceStore store = new ServiceStore(directory)) {
             Path obstacle = directory.resolve("services");
@@ -140,7 +137,6 @@ class ServiceStoreTest {
 
     /** A service without its checks would pass. */
     @Test
-    @Tag("slow")
     void aFlippedBitIsReportedIfItCostsAnythingAndLeavesNoServiceWithoutItsChecks() throws IOException {
         write(service("a", 1), service("b", 1), maintenance("a"), maintenance("b"));
         Map<String, Entry> written = recover();

@@ -15,10 +15,8 @@ import java.sql.SQLException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.h2.jdbcx.JdbcDataSource;
-import org.junit.jupiter.api.Tag;
 
-@Tag("slow")
-class StoredFeatureFlagsTest {
+class StoredFeatureFlagsIT {
     @GrapevineTest(nodes = 3, seeds = 2)
     void aSavedFlagSurvivesACrashOfAllInstancesAndIsReadWithoutTheDatabase(SimulatedCluster cluster)
             throws SQLException {
