@@ -60,10 +60,14 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
 
         record Deadline(long id) implements Timer {}
 
-        record Expire(Key key) implements Timer {}
+        record Expire(Slot slot) implements Timer {}
     }
 
-    private record Key(String sender, long id) {}
+    private record Slot(String sender, int number) {
+        static Slot of(String sender, long id) {
+            return new Slot(sender, QueryIds.slotOf(id));
+        }
+    }
 
     /** A query that this node started. */
     private static final class OutgoingQuery {
@@ -87,25 +91,31 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
 
     /** A query from another member. */
     private static final class IncomingQuery {
+        final String sender;
+        final long id;
         final long deadlineNanos;
         final Set<String> returnPaths = new LinkedHashSet<>(); // names of the members that sent or relayed it
 
         byte @Nullable [] response;
 
-        IncomingQuery(long deadlineNanos) {
+        IncomingQuery(String sender, long id, long deadlineNanos) {
+            this.sender = sender;
+            this.id = id;
             this.deadlineNanos = deadlineNanos;
         }
     }
 
-    private static final int MAX_INCOMING = 1024;
+    /** Beside the slots of the live members, a node has room for so many of processes that have ended. */
+    private static final int SPARE_SLOTS = 1024;
+
     private static final long BATCH_INTERVAL_NANOS = 5_000_000;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
 
     private final long gossipIntervalNanos;
-    private final RandomGenerator random;
+    private final QueryIds ids;
     private final Timers<Timer> timers = new Timers<>();
     private final Map<Long, OutgoingQuery> running = new LinkedHashMap<>();
-    private final LinkedHashMap<Key, IncomingQuery> incoming = new LinkedHashMap<>();
+    private final Map<Slot, IncomingQuery> incoming = new LinkedHashMap<>();
 
     /**
      * Creates the protocol.
@@ -114,7 +124,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
      */
     public QueryProtocol(long gossipIntervalNanos, RandomGenerator random) {
         this.gossipIntervalNanos = gossipIntervalNanos;
-        this.random = random;
+        ids = new QueryIds(random);
     }
 
     /** Returns the default timeout: 16 gossip intervals per power of ten of members (serf/serf.go). */
@@ -133,7 +143,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         switch (input) {
             case Input.CommandReceived(long id, QueryCommand.Start start) -> begin(id, start, context, effects);
             case Input.CommandReceived(long id, QueryCommand.Respond(String sender, long query, byte[] payload)) -> {
-                respond(new Key(sender, query), payload, context, effects);
+                respond(sender, query, payload, context, effects);
                 effects.add(new Effect.Complete<>(id));
             }
             case Input.Received(Address from, Request request) -> onRequest(request, context, effects);
@@ -149,7 +159,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
             switch (due) {
                 case Timer.SendRound(long id) -> sendRound(id, context, effects);
                 case Timer.Deadline(long id) -> finish(id, effects);
-                case Timer.Expire(Key key) -> incoming.remove(key);
+                case Timer.Expire(Slot slot) -> incoming.remove(slot);
             }
         }
     }
@@ -185,7 +195,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         Set<String> recipients = new LinkedHashSet<>();
         for (Member member : context.freshSnapshot().members())
             if (member.isLive() && matches(member, start.tags())) recipients.add(member.name());
-        long id = random.nextLong();
+        long id = ids.acquire();
         running.put(id, new OutgoingQuery(command, start, context.nowNanos() + timeoutNanos, recipients));
         timers.set(new Timer.Deadline(id), context.nowNanos() + timeoutNanos);
         if (recipients.isEmpty()) finish(id, effects);
@@ -279,6 +289,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     private void finish(long id, List<Effect<QueryMessage>> effects) {
         OutgoingQuery query = running.remove(id);
         if (query == null) return;
+        ids.release(id);
         timers.cancel(new Timer.Deadline(id));
         timers.cancel(new Timer.SendRound(id));
         effects.add(new Effect.Complete<>(
@@ -297,55 +308,51 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
 
     private void onRequest(Request request, ProtocolContext context, List<Effect<QueryMessage>> effects) {
         if (!matches(context.self(), request.tags())) return; // the sender may have stale tags
-        Key key = new Key(request.sender(), request.id());
-        IncomingQuery query = incoming.get(key);
-        if (query == null) {
-            query = new IncomingQuery(
-                    context.nowNanos() + Math.min(request.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS));
-            if (incoming.size() >= MAX_INCOMING) evictIncoming();
-            incoming.put(key, query);
-            timers.set(new Timer.Expire(key), query.deadlineNanos + 1_000_000_000L);
-            effects.add(new Effect.Publish<>(new QueryReceived(
-                    request.sender(), request.id(), request.name(), request.payload(), query.deadlineNanos)));
-        }
+        Slot slot = Slot.of(request.sender(), request.id());
+        IncomingQuery query = incoming.get(slot);
+        // Without an ack, the sender tries again, and at last reports this member as missing.
+        if (query == null && incoming.size() >= QueryIds.SLOTS * context.liveMembers() + SPARE_SLOTS) return;
+        if (query == null || QueryIds.isAfter(request.id(), query.id)) query = accept(slot, request, context, effects);
+        if (query.id != request.id()) return; // it has ended
         String returnPath = request.relay().isEmpty() ? request.sender() : request.relay();
         if (query.returnPaths.size() <= (ROUNDS - DIRECT_ROUNDS) * RELAYS) query.returnPaths.add(returnPath);
-        sendResponse(key, query.response, returnPath, context, effects);
+        sendResponse(query, returnPath, context, effects);
     }
 
-    /** Forgets the oldest query that has a response, if any: the sender of one without would repeat it. */
-    private void evictIncoming() {
-        Key evicted = incoming.entrySet().stream()
-                .filter(entry -> entry.getValue().response != null)
-                .findFirst()
-                .orElse(incoming.firstEntry())
-                .getKey();
-        incoming.remove(evicted);
-        timers.cancel(new Timer.Expire(evicted));
+    /** Gives a slot to a new query. The slot is remembered until all its queries are past their deadlines. */
+    private IncomingQuery accept(
+            Slot slot, Request request, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        long deadlineNanos = context.nowNanos() + Math.min(request.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS);
+        IncomingQuery query = new IncomingQuery(request.sender(), request.id(), deadlineNanos);
+        incoming.put(slot, query);
+        Timer expiry = new Timer.Expire(slot);
+        long expiryNanos = deadlineNanos + 1_000_000_000L;
+        if (!timers.isSet(expiry) || timers.deadlineNanos(expiry) < expiryNanos) timers.set(expiry, expiryNanos);
+        effects.add(new Effect.Publish<>(
+                new QueryReceived(request.sender(), request.id(), request.name(), request.payload(), deadlineNanos)));
+        return query;
     }
 
-    private void respond(Key key, byte[] payload, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+    private void respond(
+            String sender, long id, byte[] payload, ProtocolContext context, List<Effect<QueryMessage>> effects) {
         checkPayload("response", payload.length);
-        IncomingQuery query = incoming.get(key);
-        if (query == null || context.nowNanos() > query.deadlineNanos)
+        IncomingQuery query = incoming.get(Slot.of(sender, id));
+        if (query == null || query.id != id || context.nowNanos() > query.deadlineNanos)
             throw new CommandRejectedException(
-                    RejectionReason.EXPIRED, "response is too late: the query from " + key.sender() + " has expired");
+                    RejectionReason.EXPIRED, "response is too late: the query from " + sender + " has expired");
         if (query.response != null)
             throw new CommandRejectedException(
-                    RejectionReason.CONFLICT, "already responded to the query from " + key.sender());
+                    RejectionReason.CONFLICT, "already responded to the query from " + sender);
         query.response = payload;
-        for (String returnPath : query.returnPaths) sendResponse(key, payload, returnPath, context, effects);
+        for (String returnPath : query.returnPaths) sendResponse(query, returnPath, context, effects);
     }
 
     private void sendResponse(
-            Key key,
-            byte @Nullable [] response,
-            String returnPath,
-            ProtocolContext context,
-            List<Effect<QueryMessage>> effects) {
+            IncomingQuery query, String returnPath, ProtocolContext context, List<Effect<QueryMessage>> effects) {
         String self = context.self().name();
+        byte[] payload = query.response;
         Response reply =
-                new Response(key.id(), key.sender(), self, response != null, response == null ? new byte[0] : response);
+                new Response(query.id, query.sender, self, payload != null, payload == null ? new byte[0] : payload);
         if (returnPath.equals(self)) onResponse(reply, context, effects);
         else send(returnPath, reply, context, effects);
     }

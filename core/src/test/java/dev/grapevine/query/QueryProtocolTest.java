@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
 import dev.grapevine.protocol.ProtocolNet.Reply;
 import dev.grapevine.wire.MalformedPacketException;
@@ -54,6 +55,12 @@ class QueryProtocolTest {
 
         Reply respond(int node, long query, byte[] payload) {
             return net.submit(node, new QueryCommand.Respond("n0", query, payload));
+        }
+
+        long handled() {
+            return net.events().stream()
+                    .filter(published -> published.event() instanceof QueryReceived)
+                    .count();
         }
 
         Reply start(Map<String, String> tags) {
@@ -151,6 +158,82 @@ class QueryProtocolTest {
         assertThat(cluster.respond(1, id, new byte[1]).rejection()).isNull();
         cluster.net.run(10 * MS);
         assertThat(((QueryProtocol.Result) slow.result()).missing()).isEmpty();
+    }
+
+    @Test
+    void aQueryWhoseResponseWasLostIsHandledOnceWhileManyOthersPass() {
+        Cluster cluster = new Cluster(2);
+        Map<String, String> db = Map.of("role", "db");
+        cluster.net.network().packetFilter((from, to) -> from != 1);
+        Reply first = cluster.net.submit(0, new QueryCommand.Start("backup", new byte[0], db, 600_000 * MS));
+        cluster.net.run(10 * MS);
+        cluster.net.network().packetFilter((from, to) -> true);
+        for (int i = 0; i < 1_500; i++) { // ten a second, past the first query's second round
+            cluster.net.submit(0, new QueryCommand.Start("load", new byte[0], db, 120_000 * MS));
+            cluster.net.run(100 * MS);
+        }
+
+        assertThat(((QueryProtocol.Result) first.result()).missing()).isEmpty();
+        assertThat(cluster.handled()).isEqualTo(1 + 1_500);
+    }
+
+    @Test
+    void eachQueryIsHandledOnceWhileAllMembersRunAsManyAsTheyMay() {
+        Cluster cluster = new Cluster(20);
+        cluster.responding = false;
+        Map<String, String> cache = Map.of("role", "cache");
+        cluster.net.setTags(0, Tags.of(cache));
+        cluster.net.run(10_000 * MS);
+        for (int node = 0; node < 20; node++)
+            for (int i = 0; i < 64; i++)
+                cluster.net.submit(node, new QueryCommand.Start("load", new byte[0], cache, 0));
+        cluster.net.run(10_000 * MS);
+
+        assertThat(cluster.handled()).isEqualTo(20 * 64);
+    }
+
+    @Test
+    void aRequestThatArrivesAfterItsQueryHasEndedIsNotHandledAgain() {
+        Cluster cluster = new Cluster(2);
+        Map<String, String> db = Map.of("role", "db");
+        cluster.net.network().delay(30_000 * MS, 30_000 * MS);
+        Reply overtaken = cluster.net.submit(0, new QueryCommand.Start("load", new byte[0], db, 60_000 * MS));
+        cluster.net.run(MS);
+        cluster.net.network().delay(MS, MS);
+        cluster.net.run(13_000 * MS); // the second round
+        assertThat(((QueryProtocol.Result) overtaken.result()).missing()).isEmpty();
+
+        assertThat(cluster.result(db, 60_000 * MS).missing()).isEmpty();
+        assertThat(cluster.handled()).isEqualTo(2);
+    }
+
+    @Test
+    void theFirstQueryAfterARestartIsNotTakenForAnEarlierOne() {
+        Cluster cluster = new Cluster(2);
+        Map<String, String> db = Map.of("role", "db");
+        cluster.net.submit(0, new QueryCommand.Start("load", new byte[0], db, 600_000 * MS));
+        cluster.net.run(10 * MS);
+        cluster.net.crash(0);
+        cluster.net.restart(0);
+        cluster.net.run(10_000 * MS);
+
+        assertThat(cluster.result(db, 10 * MS).responses()).hasSize(1);
+        assertThat(cluster.handled()).isEqualTo(2);
+    }
+
+    @Test
+    void aNodeWhoseSlotsAreFullIsReportedAsMissingUntilTheyExpire() {
+        Cluster cluster = new Cluster(2);
+        cluster.responding = false;
+        for (int i = 0; i < 2_000; i++) {
+            var request = new QueryMessage.Request(1, "gone" + i, "", "load", 5_000, Map.of(), new byte[0]);
+            cluster.net.inject(1, new Input.Received<>(cluster.net.address(0), request));
+        }
+        assertThat(cluster.handled()).isEqualTo(2 * 64 + 1_024);
+
+        cluster.responding = true;
+        assertThat(cluster.result(Map.of(), 7_000 * MS).missing()).containsExactly("n1");
+        assertThat(cluster.result(Map.of(), 10 * MS).missing()).isEmpty();
     }
 
     @Test
