@@ -19,6 +19,7 @@ final class EpidemicState {
     /** Rounds or periods since the start. */
     double now;
 
+    private double sumOfDeliveryTimes;
     private final int fanout;
     private final PeerSampler peers;
     private final boolean lossy;
@@ -59,6 +60,7 @@ final class EpidemicState {
         long newlyInformed = arrived & ~(next[node >>> 6] >>> node);
         next[node >>> 6] |= newlyInformed << node;
         informed += newlyInformed;
+        sumOfDeliveryTimes += newlyInformed * now;
         if (tree != null && newlyInformed != 0) tree.add(node, sender, now);
     }
 
@@ -96,6 +98,6 @@ final class EpidemicState {
     }
 
     RunResult outcome(InformedCounts tally, double rounds) {
-        return tally.toResult(rounds, (long) payloads, checkedPayloads, (long) contacts, live);
+        return tally.toResult(rounds, sumOfDeliveryTimes / informed, (long) payloads, checkedPayloads, (long) contacts, live);
     }
 }

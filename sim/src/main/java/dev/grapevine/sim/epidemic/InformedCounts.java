@@ -34,14 +34,19 @@ final class InformedCounts {
         return waiting / last();
     }
 
+    /** Returns the result of a run in which nodes are informed only at whole rounds. */
     RunResult toResult(double rounds, long payloads, long checkedPayloads, long contacts, long live) {
+        return toResult(rounds, meanReception(), payloads, checkedPayloads, contacts, live);
+    }
+
+    RunResult toResult(double rounds, double meanReception, long payloads, long checkedPayloads, long contacts, long live) {
         return new RunResult(
                 rounds,
                 Arrays.copyOf(informed, size),
                 payloads,
                 checkedPayloads,
                 contacts,
-                meanReception(),
+                meanReception,
                 live - last());
     }
 }

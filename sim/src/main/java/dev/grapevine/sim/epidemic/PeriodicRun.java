@@ -17,7 +17,7 @@ final class PeriodicRun {
         for (int period = 0; state.informed < state.live; period++) {
             for (int node = 0; node < state.live; node++) {
                 if (!state.pulls && !state.isInformed(node)) continue; // has nothing to push
-                state.now = period + (node + 0.5) / state.live;
+                state.now = period + (node + 1.0) / (state.live + 1); // the mean of its phase
                 state.call(node, order == ContactOrder.CONCURRENT);
                 if (state.informed < state.live) continue;
                 rounds = period + state.random.orderStatistic(node + 1L, state.live);

@@ -30,11 +30,12 @@ final class PoissonRun {
         for (int period = 0; state.informed < live; period++) {
             long ticks = state.random.poisson(live);
             for (long tick = 1; tick <= ticks; tick++) {
-                state.now = period + (double) tick / ticks;
+                state.now = period + tick / (ticks + 1.0); // the mean of that order statistic
                 if (epidemic.fanout() == 1 && !state.isTraced() && isSparse()) {
                     long skipped = skip(ticks - tick);
                     tick += skipped;
                     if (tick > ticks) break;
+                    state.now += skipped / (ticks + 1.0);
                     informOne();
                 } else {
                     int node = state.random.nextInt(live);

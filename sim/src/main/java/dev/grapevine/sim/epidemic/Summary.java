@@ -9,8 +9,7 @@ import java.util.function.ToDoubleFunction;
  *
  * @param runs number of completed runs
  * @param rounds rounds, periods or hops until the last delivery
- * @param meanReception t_ave: mean delivery time over the nodes reached, with the source as zero; in rounds or whole
- *     periods
+ * @param meanReception t_ave: mean delivery time over the nodes reached, with the source as zero; in rounds or periods
  * @param payloadsPerNode m: payloads sent per live node, without digests
  * @param payloadsPerDelivery payloads sent per node reached if digests are exchanged first, so that only uninformed
  *     nodes receive any

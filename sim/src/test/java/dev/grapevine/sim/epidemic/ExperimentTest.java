@@ -41,6 +41,20 @@ class ExperimentTest {
         }
     }
 
+    /** With k of N nodes informed, the next push succeeds after (N - 1) / (k (N - k)), and N - k nodes wait for that. */
+    @Test
+    void theMeanTimeOfADeliveryIsNotRoundedUpToWholePeriods() {
+        int nodes = 200;
+        int runs = 1_000;
+        double expected = 0;
+        for (int k = 1; k < nodes; k++) expected += (nodes - 1.0) / nodes / k;
+        var poisson = run(Epidemic.of(nodes, Exchange.PUSH, 1).with(Clock.POISSON), runs, 1).meanReception();
+        assertThat(poisson.mean()).isCloseTo(expected, within(4 * poisson.sd() / Math.sqrt(runs)));
+
+        Summary periodic = run(Epidemic.of(100, Exchange.PUSH_PULL, 10).with(Clock.PERIODIC), 20, 1);
+        assertThat(periodic.meanReception().mean()).isLessThan(periodic.rounds().mean());
+    }
+
     /** Golden values. If a JVM computes different ones, runs are no longer reproducible from their seed. */
     @Test
     void theHashIsTheSameOnEveryJvm() {
