@@ -37,6 +37,7 @@ final class BoundedStaleness implements AutoCloseable {
     private final Grapevine node;
     private final ExtensionHost host;
     private final AtomicLong readableUntilNanos = new AtomicLong(Long.MIN_VALUE);
+    private volatile long failFastUntilNanos = Long.MIN_VALUE;
 
     private final Subscription failures;
     private List<Member> lastMembers;
@@ -93,17 +94,27 @@ final class BoundedStaleness implements AutoCloseable {
     }
 
     /**
-     * Blocks until the local replica may be read, which is nearly always at once.
+     * Blocks until the local replica may be read, which is nearly always at once. A call that follows a timeout makes only
+     * one attempt, as behind a circuit breaker: Spring's filters repeat a failed lookup, and each request holds a thread.
      *
      * @throws ClusterTimeoutException if this node lacks writes, and does not get them
      */
     void awaitReadable() {
         long nowNanos = host.driver().nowNanos();
         if (nowNanos < readableUntilNanos.get()) return;
-        if (!host.hasSynced()) join(node.initialSync(CATCH_UP_TIMEOUT));
+        try {
+            refresh(nowNanos, nowNanos < failFastUntilNanos ? ATTEMPT_TIMEOUT : CATCH_UP_TIMEOUT);
+        } catch (ClusterTimeoutException e) {
+            failFastUntilNanos = host.driver().nowNanos() + CATCH_UP_TIMEOUT.toNanos();
+            throw e;
+        }
+    }
+
+    private void refresh(long nowNanos, Duration timeout) {
+        if (!host.hasSynced()) join(node.initialSync(timeout));
         extend(nowNanos - node.health().staleness().toNanos());
         if (nowNanos < readableUntilNanos.get() || node.liveMembers() == 1) return;
-        extend(catchUp() ? nowNanos : host.driver().nowNanos());
+        extend(catchUp(timeout) ? nowNanos : host.driver().nowNanos());
     }
 
     private void extend(long currentAsOfNanos) {
@@ -112,6 +123,10 @@ final class BoundedStaleness implements AutoCloseable {
 
     /** Blocks until this node has what the others had at this call, and returns true; or returns false if it reaches no majority. */
     boolean catchUp() {
+        return catchUp(CATCH_UP_TIMEOUT);
+    }
+
+    private boolean catchUp(Duration timeout) {
         for (int attempt = 1; reachesMajority(); attempt++) { // no deadline, which a pause would use up
             // Members that failed long ago can deny a read barrier its majority. Then the live ones must do.
             boolean hasQuorum = !node.health().has(NodeHealth.Kind.QUORUM_LOST);
@@ -119,7 +134,7 @@ final class BoundedStaleness implements AutoCloseable {
                 join(hasQuorum ? host.readBarrier(ATTEMPT_TIMEOUT) : node.initialSync(ATTEMPT_TIMEOUT));
                 return true;
             } catch (ClusterTimeoutException e) {
-                if (attempt == CATCH_UP_TIMEOUT.dividedBy(ATTEMPT_TIMEOUT)) throw e;
+                if (attempt == timeout.dividedBy(ATTEMPT_TIMEOUT)) throw e;
             }
         }
         return false;

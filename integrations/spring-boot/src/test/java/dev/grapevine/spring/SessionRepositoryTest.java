@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
 
+import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
@@ -160,6 +161,25 @@ class SessionRepositoryTest {
         assertThat(shop.apply(4).has(id)).isTrue();
         cluster.runFor(ofSeconds(1));
         assertThat(shop.apply(4).events).isEmpty();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void anInstanceThatCannotGetTheSessionsWaitsOnceAndThenFailsFastUntilItHasThem(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("shop-" + i).coldStartTimeout(ofMinutes(10)));
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        cluster.crash(2);
+        Fault cut = cluster.partition(2);
+        cluster.start(2);
+
+        for (int seconds : List.of(30, 1, 1, 1)) { // Spring's filters look a session up again after each failure
+            Duration start = cluster.now();
+            assertThatThrownBy(() -> shop.apply(2).has(id)).isInstanceOf(ClusterTimeoutException.class);
+            assertThat(cluster.now().minus(start).toSeconds()).isEqualTo(seconds);
+        }
+        cut.heal();
+        cluster.node(2).initialSync(ofMinutes(2)).join();
+        assertThat(shop.apply(2).has(id)).isTrue();
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
