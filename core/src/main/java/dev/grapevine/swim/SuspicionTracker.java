@@ -81,7 +81,7 @@ final class SuspicionTracker {
         if (!isFirstReporter
                 && Suspicion.hasResult(observations, ProbeResult.REFUSED)
                 && context.health.failureDelayNanos() == 0) {
-            declareFailed(state, running, "connection refused: the process is gone");
+            declareFailed(state, running, "connection refused: the process is gone, or a firewall rejects its port");
             return;
         }
         if (running.confirm(context.selfName(), context.settings.confirmations()))
