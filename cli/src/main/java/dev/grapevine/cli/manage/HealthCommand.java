@@ -43,7 +43,9 @@ public final class HealthCommand extends ManagementCommand {
         }
         if (!report.left().isEmpty()) page.text("Left in the last ten minutes: " + String.join(", ", report.left()));
         addUnreachable(page, report.unreachable());
-        report.unreachable().keySet().stream().findFirst().ifPresent(name -> page.text("Try: grapevine why " + name));
+        report.unreachable().keySet().stream()
+                .findFirst()
+                .ifPresent(name -> page.text("Try: grapevine why " + name + " " + target.options()));
         return output.show(report, page, healthy == asked);
     }
 }

@@ -42,6 +42,15 @@ final class TargetNode implements Credentials {
         return new NodeClient(hostAndPort, cluster, this);
     }
 
+    /** Returns the options with which another command reaches the same node, without credentials. */
+    String options() {
+        return "--addr " + quoted(hostAndPort) + (cluster.equals("default") ? "" : " --cluster " + quoted(cluster));
+    }
+
+    private static String quoted(String value) {
+        return value.matches("[\\w.:-]+") ? value : "'" + value + "'";
+    }
+
     /** Sends one request. An invalid one is a usage error, like an address or credentials that cannot be used. */
     <R extends Record> R ask(ManagementRequest<R> request, Output output) {
         try {

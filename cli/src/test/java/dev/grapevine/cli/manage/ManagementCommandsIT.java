@@ -175,7 +175,9 @@ class ManagementCommandsIT {
         application.kill();
 
         eventually(() -> assertThat(cli(1, "rings jobs")).contains("is stopped", "grapevine force-leave application"));
-        assertThat(cli(1, "health --all")).contains(" since ", "Try: grapevine ", "has failed");
+        assertThat(cli(1, "health --all"))
+                .contains(" since ", "Try: grapevine ", "has failed")
+                .containsPattern("grapevine why \\S+ --addr ");
         assertThat(cli(1, "force-leave application")).contains("two owners", "--force");
         assertThat(cli(0, "force-leave application --force"))
                 .contains("Still to do: ring jobs stays stopped until you start 2 more nodes");
