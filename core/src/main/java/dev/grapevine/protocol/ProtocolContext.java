@@ -42,6 +42,11 @@ public interface ProtocolContext {
         return isJoining();
     }
 
+    /** Returns the names of the missing peers for whose sake it {@link #hasStartedInMinority}, sorted. */
+    default List<String> awaitedPeers() {
+        return List.of();
+    }
+
     /** Returns whether some seed is neither this node nor a live member, and the cold start timeout has not passed. */
     default boolean isAwaitingSeeds() {
         return isJoining();

@@ -227,7 +227,8 @@ public final class NodeMachine implements Machine {
     private void publishKnownPeers() {
         if (membership.version() == knownPeersVersion) return;
         knownPeersVersion = membership.version();
-        List<KnownPeer> peers = new ArrayList<>();
+        // Without these, a minority would take itself for the whole cluster after its next restart.
+        List<KnownPeer> peers = new ArrayList<>(membership.awaitedPeers());
         for (Member member : membership.members())
             if (peers.size() < MAX_KNOWN_PEERS
                     && member.status() != Status.LEFT
@@ -307,8 +308,10 @@ public final class NodeMachine implements Machine {
             boolean isOnlyOnDisk = member == null
                     && settings.knownPeers().stream()
                             .anyMatch(peer -> peer.name().equals(name));
-            if (isOnlyOnDisk) knownPeersVersion = -1;
-            else if (member == null && !isAwaited)
+            if (isOnlyOnDisk) {
+                knownPeersVersion = -1;
+                knownPeersDueNanos = Math.min(knownPeersDueNanos, context.nowNanos + 1); // a restart often follows
+            } else if (member == null && !isAwaited)
                 throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + name);
             if (member != null && member.status() != Status.FAILED && !isAwaited)
                 throw new CommandRejectedException(
@@ -640,6 +643,15 @@ public final class NodeMachine implements Machine {
         @Override
         public boolean hasStartedInMinority() {
             return membership.hasStartedInMinority();
+        }
+
+        @Override
+        public List<String> awaitedPeers() {
+            return membership.awaitedPeers().stream()
+                    .map(KnownPeer::name)
+                    .distinct()
+                    .sorted()
+                    .toList();
         }
 
         @Override

@@ -36,6 +36,8 @@ public final class ReadBarrier {
     private static final long ROUND_NANOS =
             8 * RETRY_NANOS; // then it starts over: a peer may have dropped what it reported
 
+    private static final int MAX_NAMED_PEERS = 10;
+
     private record Waiter(long id, boolean catchesUp, long deadlineNanos) {}
 
     private final StateReplica state;
@@ -133,13 +135,21 @@ public final class ReadBarrier {
     /** Returns what the round still waits for; empty if nothing. */
     private String obstacle(int members, List<Member> silent, ProtocolContext context) {
         missing.removeIf(state::isSettled);
-        if (context.hasStartedInMinority())
-            return "too few of the seeds, or of the peers in the data directory, have responded since the start"
-                    + " (take seeds that are gone for good out of the settings, and restart)";
+        if (context.hasStartedInMinority()) return describeMinority(context.awaitedPeers());
         boolean awaitsStragglers = context.nowNanos() - startNanos < STRAGGLER_NANOS
                 && silent.stream().anyMatch(Member::isLive);
         if (2 * silent.size() >= members || awaitsStragglers)
             return "only " + (members - silent.size()) + " of " + members + " members have responded";
         return missing.isEmpty() ? "" : "this node lacks writes that others have";
+    }
+
+    private static String describeMinority(List<String> awaitedPeers) {
+        if (awaitedPeers.isEmpty())
+            return "too few of the seeds have responded since the start"
+                    + " (take seeds that are gone for good out of the settings, and restart)";
+        int named = Math.min(awaitedPeers.size(), MAX_NAMED_PEERS);
+        return "too few of this node's earlier peers have responded since the start (if they are gone for good, run"
+                + " grapevine force-leave " + String.join(" ", awaitedPeers.subList(0, named))
+                + (named < awaitedPeers.size() ? ", and so on for " + (awaitedPeers.size() - named) + " more)" : ")");
     }
 }

@@ -344,6 +344,11 @@ public final class Membership {
         return seeds.hasStartedInMinority();
     }
 
+    /** Returns the peers from before a restart that are missing; none once this node has met a majority of them. */
+    public List<KnownPeer> awaitedPeers() {
+        return seeds.awaitedPeers();
+    }
+
     /** Returns the seeds' host names whose latest DNS lookup found no address, sorted. Thread-safe. */
     public List<String> unresolvedSeeds() {
         return seeds.unresolvedHosts();

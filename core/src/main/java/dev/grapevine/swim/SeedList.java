@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -112,12 +113,26 @@ final class SeedList {
     boolean hasStartedInMinority() {
         Stream<Address> configured =
                 seeds.stream().filter(seed -> seed.configured).flatMap(seed -> seed.addresses.stream());
-        return isJoining()
-                || 2 * mostMembers
-                        <= 1
-                                + Math.max(
-                                        countOthers(configured),
-                                        countOthers(knownPeers.stream().map(KnownPeer::address)));
+        return isJoining() || lacksMajorityOf(configured) || !awaitedPeers().isEmpty();
+    }
+
+    /**
+     * Returns the earlier peers that this node has not met, until it has met a majority. Each member with a new name takes
+     * the place of one.
+     */
+    List<KnownPeer> awaitedPeers() {
+        if (!lacksMajorityOf(knownPeers.stream().map(KnownPeer::address))) return List.of();
+        List<String> names = knownPeers.stream().map(KnownPeer::name).distinct().toList();
+        Set<String> awaited = names.stream()
+                .filter(name -> context.table.member(name) == null)
+                .limit(Math.max(1, names.size() + 1 - context.table.size()))
+                .collect(Collectors.toSet());
+        return knownPeers.stream().filter(peer -> awaited.contains(peer.name())).toList();
+    }
+
+    private boolean lacksMajorityOf(Stream<Address> peers) {
+        mostMembers = Math.max(mostMembers, context.table.size());
+        return 2 * mostMembers <= 1 + countOthers(peers);
     }
 
     /** Counts one address family, since a name may list each host in both. */

@@ -79,6 +79,29 @@ class ReadBarrierTest {
         ExtensionHost.of(cluster.node(0)).readBarrier(Duration.ofMinutes(2)).join();
     }
 
+    @GrapevineTest(nodes = 5, seeds = 1)
+    void aMinorityKeepsAndNamesItsMissingPeersHoweverOftenItRestarts(SimulatedCluster cluster, @TempDir Path folder) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(folder.resolve("node-" + i)));
+        cluster.seedProvider(self -> List.of("10.0.0.1:7946"));
+        cluster.runFor(Duration.ofMinutes(1));
+        cluster.partition(0, 1);
+        for (int restart = 0; restart < 3; restart++) {
+            for (int i = 0; i < 2; i++) cluster.crash(i);
+            for (int i = 0; i < 2; i++) cluster.start(i);
+            cluster.runFor(Duration.ofMinutes(2));
+            assertThat(cluster.node(0).liveMembers()).isEqualTo(2);
+            assertThatThrownBy(() -> read(cluster, 0), "after restart %d", restart)
+                    .hasMessageContaining("since the start");
+        }
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("grapevine force-leave node-2 node-3 node-4");
+
+        cluster.node(0).forceLeave("node-2").join();
+        cluster.runFor(Duration.ofSeconds(2));
+        cluster.restart(0);
+        cluster.runFor(Duration.ofSeconds(10));
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("grapevine force-leave node-3 node-4");
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void theLastMemberHasTheMajorityAfterTheOthersHaveLeft(SimulatedCluster cluster, @TempDir Path folder) {
         cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(folder.resolve("node-" + i)));
