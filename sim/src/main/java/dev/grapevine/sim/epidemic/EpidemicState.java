@@ -98,6 +98,7 @@ final class EpidemicState {
     }
 
     RunResult outcome(InformedCounts tally, double rounds) {
-        return tally.toResult(rounds, sumOfDeliveryTimes / informed, (long) payloads, checkedPayloads, (long) contacts, live);
+        return tally.toResult(
+                rounds, sumOfDeliveryTimes / informed, (long) payloads, checkedPayloads, (long) contacts, live);
     }
 }

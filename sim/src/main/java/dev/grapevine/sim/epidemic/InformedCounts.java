@@ -39,7 +39,8 @@ final class InformedCounts {
         return toResult(rounds, meanReception(), payloads, checkedPayloads, contacts, live);
     }
 
-    RunResult toResult(double rounds, double meanReception, long payloads, long checkedPayloads, long contacts, long live) {
+    RunResult toResult(
+            double rounds, double meanReception, long payloads, long checkedPayloads, long contacts, long live) {
         return new RunResult(
                 rounds,
                 Arrays.copyOf(informed, size),

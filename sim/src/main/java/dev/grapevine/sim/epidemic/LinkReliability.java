@@ -25,7 +25,9 @@ public record LinkReliability(double push, double request, double reply) {
      * @throws IllegalArgumentException outside {@code [0, 1)}
      */
     public static LinkReliability withLoss(double loss) {
-        if (!(loss >= 0 && loss < 1)) throw new IllegalArgumentException("loss must be at least 0 and below 1, such as 0.2 for 20 %, not " + loss);
+        if (!(loss >= 0 && loss < 1))
+            throw new IllegalArgumentException(
+                    "loss must be at least 0 and below 1, such as 0.2 for 20 %, not " + loss);
         return new LinkReliability(1 - loss, 1 - loss, 1 - loss);
     }
 

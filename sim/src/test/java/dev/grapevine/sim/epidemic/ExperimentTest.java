@@ -48,7 +48,8 @@ class ExperimentTest {
         int runs = 1_000;
         double expected = 0;
         for (int k = 1; k < nodes; k++) expected += (nodes - 1.0) / nodes / k;
-        var poisson = run(Epidemic.of(nodes, Exchange.PUSH, 1).with(Clock.POISSON), runs, 1).meanReception();
+        var poisson = run(Epidemic.of(nodes, Exchange.PUSH, 1).with(Clock.POISSON), runs, 1)
+                .meanReception();
         assertThat(poisson.mean()).isCloseTo(expected, within(4 * poisson.sd() / Math.sqrt(runs)));
 
         Summary periodic = run(Epidemic.of(100, Exchange.PUSH_PULL, 10).with(Clock.PERIODIC), 20, 1);
