@@ -18,7 +18,8 @@ import java.util.concurrent.CompletableFuture;
  * }</pre>
  *
  * <p>A list of collections selects those of all types that have one of these names. An empty list selects all but Grapevine's
- * own, whose names begin with {@code grapevine/} or {@code grapevine.}. A name that selects nothing is an {@link
+ * own, whose names begin with {@code grapevine/} or {@code grapevine.}. The agents' external services are included.
+ * A name that selects nothing is an {@link
  * IllegalArgumentException}.
  */
 public interface StateBackup {

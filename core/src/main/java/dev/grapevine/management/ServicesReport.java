@@ -13,8 +13,9 @@ import java.util.Map;
 public record ServicesReport(String node, boolean current, List<Instance> instances, long total, String next) {
     /**
      * One instance.
-     * @param memberStatus {@code replaced} for a failed member that has a successor
      *
+     * @param memberStatus {@code replaced} for a failed member that has a successor, and {@code external} for a host that
+     *     is no member
      * @param port 0 for none
      * @param health {@code passing}, {@code warning} or {@code critical}
      * @param problems the checks that do not pass, with their output

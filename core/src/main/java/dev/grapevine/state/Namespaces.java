@@ -18,6 +18,9 @@ public final class Namespaces {
     /** The key of a node's own checks in its node state. */
     public static final String NODE_CHECKS = "node-checks";
 
+    /** The map in which agents keep the services of hosts without an agent. */
+    public static final String EXTERNAL_SERVICES = "grapevine/external";
+
     /** The key in node state under which a member announces its size limit. */
     static final String SIZE_LIMIT = "grapevine/state-limit";
 
@@ -37,6 +40,11 @@ public final class Namespaces {
         if (key.isShared()) return isReserved(key.namespace(), 1);
         String name = key.name();
         return name.startsWith(SERVICE_PREFIX) || name.equals(NODE_CHECKS) || isReserved(name, 0);
+    }
+
+    /** Returns whether a collection holds what users have entered, and so belongs in a backup. */
+    public static boolean isUserData(StateKey key) {
+        return !isControl(key) || collectionOf(key).equals(EXTERNAL_SERVICES);
     }
 
     /** Returns whether a key of node state is one in which a replica tells the others about itself. It is not persisted. */

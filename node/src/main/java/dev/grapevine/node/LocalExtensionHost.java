@@ -14,9 +14,11 @@ import dev.grapevine.ring.RingMembers;
 import dev.grapevine.runtime.ArbiterRecords;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.ExtensionHost;
+import dev.grapevine.runtime.ExternalInstance;
 import dev.grapevine.runtime.Spans;
 import dev.grapevine.stack.ReadBarrier;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -67,6 +69,11 @@ record LocalExtensionHost(
     @Override
     public Management management(String caller) {
         return management.as(caller);
+    }
+
+    @Override
+    public void reportExternalServices(Supplier<List<ExternalInstance>> instances) {
+        management.reportExternalServices(instances);
     }
 
     @Override

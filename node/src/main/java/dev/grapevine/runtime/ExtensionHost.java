@@ -37,6 +37,9 @@ public interface ExtensionHost {
     /** Returns what the CLI can ask the node. Writes are logged with {@code caller}. */
     Management management(String caller);
 
+    /** Adds services to those that the CLI lists. The supplier is called for each request, and not on the event loop. */
+    void reportExternalServices(Supplier<List<ExternalInstance>> instances);
+
     Spans spans();
 
     /** Returns the heap that the node sizes its limits by. */

@@ -5,6 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Service;
+import dev.grapevine.StateBackup;
+import dev.grapevine.agent.catalog.ReportedCatalog;
+import dev.grapevine.management.Management;
+import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.Paging;
+import dev.grapevine.runtime.ExtensionHost;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,6 +60,45 @@ class ExternalServicesIT {
         agents.put(b, DEREGISTER, "{'Node': 'rds/1'}");
         agents.awaitWithout(a, "/v1/catalog/nodes", "Rds");
         agents.awaitBody(a, "/v1/catalog/services", "{}");
+    }
+
+    @Test
+    void theCliAndItsDashboardSeeAnExternalServiceThatFails() throws Exception {
+        Agent a = agents.startReady("a", Map.of());
+        agents.put(a, REGISTER, """
+                {'Node': 'rds', 'Address': '192.0.2.7', 'Service': {'Service': 'db'},
+                 'Check': {'Name': 'ping', 'Status': 'critical', 'Output': 'no route'}}""");
+        Management cli = ExtensionHost.of(a.node()).management("a test");
+
+        for (String name : List.of("", "DB")) {
+            var instances =
+                    cli.ask(new ManagementRequest.Services(name, Paging.FIRST)).instances();
+            assertThat(instances).singleElement().satisfies(db -> {
+                assertThat(List.of(db.member(), db.address(), db.health()))
+                        .containsExactly("rds", "192.0.2.7", "critical");
+                assertThat(db.problems()).containsExactly("ping: no route");
+            });
+            assertThat(new ReportedCatalog(List.of(), instances).instances("db"))
+                    .singleElement()
+                    .matches(db -> db.health() == Service.Health.CRITICAL);
+        }
+        assertThat(cli.ask(new ManagementRequest.Services("web", Paging.FIRST)).instances())
+                .isEmpty();
+    }
+
+    @Test
+    void aBackupBringsAnExternalServiceBack() throws Exception {
+        Agent a = agents.startReady("a", Map.of());
+        agents.put(a, REGISTER, "{'Node': 'rds', 'Address': 'rds.example', 'Service': {'Service': 'db'}}");
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        StateBackup backup = a.node().state().backup();
+        backup.exportTo(file);
+        agents.put(a, DEREGISTER, "{'Node': 'rds'}");
+        agents.awaitBody(a, "/v1/catalog/services", "{}");
+
+        backup.importFrom(new ByteArrayInputStream(file.toByteArray()), StateBackup.Existing.OVERWRITE)
+                .join();
+        agents.awaitBody(a, "/v1/catalog/service/db", "rds.example");
     }
 
     @Test

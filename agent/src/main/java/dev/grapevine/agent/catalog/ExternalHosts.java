@@ -9,6 +9,9 @@ import dev.grapevine.agent.catalog.ExternalRecord.OfResult;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.ExtensionHost;
+import dev.grapevine.runtime.ExternalInstance;
+import dev.grapevine.state.Namespaces;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,7 +50,7 @@ public final class ExternalHosts {
     /** The listeners get the names of the hosts and services that have changed. */
     ExternalHosts(Grapevine node, Consumer<String> onHost, Consumer<String> onService) {
         this.node = node;
-        this.map = node.state().lwwMap("grapevine/external", Codec.BYTES);
+        this.map = node.state().lwwMap(Namespaces.EXTERNAL_SERVICES, Codec.BYTES);
         this.onHost = onHost;
         this.onService = onService;
     }
@@ -55,6 +58,7 @@ public final class ExternalHosts {
     void start() {
         map.onChange(change -> refresh(change.key()));
         map.keys().forEach(this::refresh);
+        ExtensionHost.of(node).reportExternalServices(this::report);
         node.onMember(
                 change -> servicesOf(change.member().name()).forEach(service -> onService.accept(service.name())));
     }
@@ -135,6 +139,17 @@ public final class ExternalHosts {
                 .flatMap(host -> host.services().values().stream()
                         .filter(service -> service.name().equalsIgnoreCase(name))
                         .map(service -> new Instance(host.host(), service)))
+                .toList();
+    }
+
+    private synchronized List<ExternalInstance> report() {
+        return hostsByService.keySet().stream()
+                .flatMap(name -> instances(name).stream())
+                .map(each -> new ExternalInstance(
+                        each.host().name(),
+                        each.address(),
+                        each.service(),
+                        each.host().checks()))
                 .toList();
     }
 

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The catalog of a client that is no member, from a member's reports. It has no external hosts. Immutable. */
+/** The catalog of a client that is no member, from a member's reports. It knows an external host only by its services. Immutable. */
 public final class ReportedCatalog implements CatalogView {
     private final Map<String, Host> hosts = new TreeMap<>();
     private final Map<String, MemberInfo> failed = new HashMap<>();
@@ -45,6 +45,10 @@ public final class ReportedCatalog implements CatalogView {
     }
 
     private void add(ServicesReport.Instance info) {
+        if (info.memberStatus().equals("external"))
+            hosts.computeIfAbsent(
+                    info.member(),
+                    name -> new Host(name, List.of(info.address()), Map.of(), List.of(), null, "", Map.of()));
         Host host = hosts.get(info.member());
         if (host == null) return; // it has joined between the two reports
         Service service = Service.named(info.service())

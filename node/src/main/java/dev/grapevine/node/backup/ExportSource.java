@@ -17,11 +17,11 @@ interface ExportSource {
     /** Names it in an error message, before "no collection". */
     String describe();
 
-    /** Returns the collections with these names; without names, all but the library's own. */
+    /** Returns the collections with these names; without names, all with users' data. */
     default SortedSet<StateKey> select(List<String> names) {
         SortedSet<StateKey> selected = new TreeSet<>(collections());
         selected.removeIf(
-                key -> names.isEmpty() ? Namespaces.isControl(key) : !names.contains(Namespaces.collectionOf(key)));
+                key -> names.isEmpty() ? !Namespaces.isUserData(key) : !names.contains(Namespaces.collectionOf(key)));
         for (String name : names)
             if (selected.stream().map(Namespaces::collectionOf).noneMatch(name::equals))
                 throw new IllegalArgumentException(describe() + " no map, set or counter '" + name + "'");

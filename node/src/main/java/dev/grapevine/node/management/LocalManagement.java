@@ -20,6 +20,7 @@ import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.state.LocalReplicatedState;
 import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.topic.PublishBuffer;
+import dev.grapevine.runtime.ExternalInstance;
 import dev.grapevine.stack.NodeMachine;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +56,7 @@ public final class LocalManagement {
     private final CoordinationReports groups;
     private final KeyRotation ownKeys;
     private final ClusterKeyring keys;
+    private volatile Supplier<List<ExternalInstance>> externalServices = List::of;
 
     public LocalManagement(
             MemberList memberList,
@@ -96,6 +98,10 @@ public final class LocalManagement {
         groups = new CoordinationReports(memberList, extensions, peers);
         ownKeys = new KeyRotation(memberList, keyring, machine.settings());
         keys = new ClusterKeyring(ownKeys, peers);
+    }
+
+    public void reportExternalServices(Supplier<List<ExternalInstance>> instances) {
+        externalServices = instances;
     }
 
     /** Returns the rejection that tells an operator of this failure. */
@@ -152,6 +158,7 @@ public final class LocalManagement {
                 ServiceReports.report(
                         memberList.self(),
                         services.get(),
+                        externalServices.get(),
                         health.health().isCurrent(),
                         replacements.successors().keySet(),
                         service,

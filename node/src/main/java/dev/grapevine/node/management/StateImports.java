@@ -136,7 +136,7 @@ record StateImports(MemberList memberList, LocalStateBackup backup, StateReports
         List<String> collections = new ArrayList<>();
         for (StateKey key : plan.collections()) {
             collections.add(CollectionType.of(key).orElseThrow() + " '" + Namespaces.collectionOf(key) + "'");
-            if (Namespaces.isControl(key)) risks.add(collections.getLast() + " is Grapevine's own control data");
+            if (!Namespaces.isUserData(key)) risks.add(collections.getLast() + " is Grapevine's own control data");
         }
         return new WritePlan(
                 verb + (collections.isEmpty() ? "" : " into " + PeerClient.list(collections)) + ": "
