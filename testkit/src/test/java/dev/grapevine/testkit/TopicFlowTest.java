@@ -294,6 +294,32 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 32 + 32 * 20, CUT_OFF);
     }
 
+    /** A node retains 8 MiB, which is the documented two messages for each publisher. */
+    @GrapevineTest(nodes = 8, seeds = 1)
+    @Tag("slow")
+    void burstsOfLargeMessagesLoseNothing(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, 4 * SMALL_HEAP);
+        cluster.runFor(Duration.ofSeconds(1));
+        for (int i = 0; i < 8; i++) {
+            cluster.simulation().bandwidth(cluster.host(i), 125_000_000);
+            new Publisher(cluster, i, 8, 512 << 10);
+        }
+        awaitAll(cluster, subscribers, 8 * 8, CUT_OFF);
+    }
+
+    @GrapevineTest(nodes = 17, seeds = 1)
+    @Tag("slow")
+    void publishersThatBurstAsANodeFallsSilentLoseNothing(SimulatedCluster cluster) {
+        List<Subscriber> subscribers = subscribe(cluster, 2 * SMALL_HEAP);
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.powerOff(16);
+        for (int i = 0; i < 16; i++) {
+            cluster.simulation().bandwidth(cluster.host(i), 125_000_000);
+            new Publisher(cluster, i, 20, 50_000);
+        }
+        awaitAll(cluster, subscribers.subList(0, 16), 16 * 20, CUT_OFF.multipliedBy(2));
+    }
+
     /** Up to three floods and a trickle, while one fault lasts for less than the cut-off time or a node crashes. */
     @GrapevineTest(nodes = 10, seeds = 1)
     @Tag("slow")
