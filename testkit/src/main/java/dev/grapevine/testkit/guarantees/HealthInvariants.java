@@ -257,6 +257,7 @@ final class HealthInvariants {
                             || DEFECTS.stream().noneMatch(history.setup()::has))
                     .filter(kind -> kind != Kind.DEFINITIONS_DIFFER || !RateLimitWorkload.mayDiffer(history, at))
                     .filter(kind -> kind != Kind.JOB_FAILING || !isCostOfStop(alarms.fact()))
+                    .filter(kind -> kind != Kind.JOB_FAILING || !namesOldFailure(history, alarms))
                     .filter(kind -> !isDueToPodsThatAreDown(history, instance, kind, at))
                     .filter(kind -> kind != Kind.COLLECTION_FULL || !ExpiryInvariants.isCacheFull(history, at, at))
                     // A few large values take longer than the limit for lagging at that rate, so the lag is real.
@@ -310,6 +311,21 @@ final class HealthInvariants {
     private static boolean isCostOfStop(Alarms alarms) {
         return alarms.messages().stream()
                 .anyMatch(message -> message.contains(JobWorkload.NIGHTLY) || message.contains(" has skipped "));
+    }
+
+    /** A run that was not done is reported until the next success, which may be far off after the clocks were set back. */
+    private static boolean namesOldFailure(History history, Event<Alarms> alarms) {
+        Map<String, Event<JobWorkload.Begins>> lastRuns = new HashMap<>();
+        for (Event<JobWorkload.Begins> run : history.events(JobWorkload.Begins.class))
+            if (run.at() < alarms.at() - DETECTION) lastRuns.put(run.fact().job(), run);
+        return lastRuns.values().stream()
+                .filter(run -> run.at() < alarms.at() - AFTERMATH)
+                .map(Event::fact)
+                .filter(run -> alarms.fact().messages().stream().anyMatch(message -> message.contains(run.job())))
+                .map(run -> new JobWorkload.Ends(run.job(), run.token(), JobWorkload.Outcome.DONE))
+                .anyMatch(success -> history.events(JobWorkload.Ends.class).stream()
+                        .map(Event::fact)
+                        .noneMatch(success::equals));
     }
 
     private static void detoursAreVisible(History history, Checks checks) {

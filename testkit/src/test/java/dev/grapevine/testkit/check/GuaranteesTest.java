@@ -317,6 +317,19 @@ class GuaranteesTest {
         assertThat(lines).anyMatch(line -> line.contains(alarm));
     }
 
+    /** A run is lost, and then all clocks are set back by eight minutes. So the next success comes long after the last fault. */
+    @Test
+    @Tag("nightly")
+    void aLostRunIsNoFalseAlarmUntilTheNextSuccess() {
+        List<String> lines = new ArrayList<>();
+        new Checker()
+                .replay(
+                        "seed=1798991644560 members=2 jobs shared-machines kubernetes early-reaping arbiter short-grace-period quiet-nights settle(0,0,0) clock-jump(2.518,6.589,2) settle(0,0,0) clock-jump(1.977,10.382,4) settle(0,0,0) crash-on-event(1.163,10.205,6) clock-jump(3.87,1.202,7) hanging-code(3.158,2.22,8) settle(0,0,0) hanging-code(4.988,21.473,10) clock-jump(12.973,8.5,11) clock-jump(5.166,3.334,12)",
+                        line -> lines.add(line.toString()))
+                .assertPassed();
+        assertThat(lines).anyMatch(line -> line.contains("kinds=[JOB_FAILING]") && line.contains("job/once was lost"));
+    }
+
     /** A burst of 1 MB at a cold start of 29 nodes under a bandwidth limit. Its writer, and then a relay, gathered followers. */
     @Test
     @Tag("nightly")
