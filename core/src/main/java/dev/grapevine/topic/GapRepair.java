@@ -217,7 +217,6 @@ final class GapRepair {
     void onInTransit(Address from, TopicMessage.InTransit transit) {
         long key = transit.publisher();
         PublisherLog log = context.logs.get(key);
-        if (log != null && log.hasSeen(transit.first())) return;
         Transit before = transits.get(key);
         boolean awaitsEarlier = before != null
                 && before.first < transit.first()

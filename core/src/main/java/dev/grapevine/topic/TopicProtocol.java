@@ -370,7 +370,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                 if (log != null) backfill.onGone(log, from, gone.last().number());
                 gapRepair.onGone(from, gone);
             }
-            case TopicMessage.InTransit transit -> gapRepair.onInTransit(from, transit);
+            case TopicMessage.InTransit transit -> onInTransit(from, transit);
             case TopicMessage.Inquire inquiry -> publishQueue.onInquiry(inquiry);
             case TopicMessage.Report report -> publishQueue.onReport(report);
             case TopicMessage.Interest(long publisher, TopicFilter topics) -> {
@@ -395,6 +395,13 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         sender.onAck(log, from, acked);
         flow.onAck(log, from, acked);
         acks.updateParent(log);
+    }
+
+    /** If the batch has arrived, its ack may be lost, and it would fill the sender's window until its long timeout. */
+    private void onInTransit(Address from, TopicMessage.InTransit transit) {
+        PublisherLog log = context.logs.get(transit.publisher());
+        if (log == null || !log.hasSeen(transit.first())) gapRepair.onInTransit(from, transit);
+        else if (transit.hops() == 0) acks.ackNow(log, from, transit.first());
     }
 
     /** Tells those who wait for it that more of a log has arrived. */

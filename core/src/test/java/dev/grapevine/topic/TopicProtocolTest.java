@@ -741,6 +741,15 @@ class TopicProtocolTest {
         assertThat(tick(20_200 * MS)).doesNotContain(report);
     }
 
+    /** The first ack was lost with its connection, and the batch would fill the sender's window for 38 s. */
+    @Test
+    void aBatchThatItsSenderStillReportsInTransitIsAckedAgain() {
+        receive(B, new Payload(KEY, REMOTE, 0, 0, true, Batches.single(1, new byte[1 << 20])), 0);
+
+        assertThat(sends(receive(B, new TopicMessage.InTransit(KEY, 1, 0), 100 * MS), TopicMessage.Ack.class, B))
+                .isTrue();
+    }
+
     @Test
     void aBatchInTransitIsRequestedElsewhereOnlyWhenTheReportsEnd() {
         receive(B, payload(1, 0), 0);
