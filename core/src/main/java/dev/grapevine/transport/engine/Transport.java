@@ -216,7 +216,7 @@ public final class Transport {
                 boolean wouldExpose = arrival.protection() != Protection.NONE && context.sendsWith() == Protection.NONE;
                 if (isOneHop
                         && !wouldExpose
-                        && context.isLiveMember(to)
+                        && context.mayAnswer(to)
                         && inbox.believes(from.sender(), arrival.protection()))
                     packetSender.sendOneHop(to, new Forwarded(from.sender(), body, arrival.protection()));
             }
@@ -271,7 +271,7 @@ public final class Transport {
         boolean lacksTcp = paths.hasTcpFailed(to) && (connection == null || !connection.isReady())
                 || connection != null && connection.isBypassed();
 
-        if (channels.isBusy(to) || lacksTcp && context.isLiveMember(to)) return channels.send(to, messages);
+        if (channels.isBusy(to) || lacksTcp && context.mayAnswer(to)) return channels.send(to, messages);
         return pool.send(to, messages, true);
     }
 
@@ -440,7 +440,8 @@ public final class Transport {
                 && !before.address().equals(address)) pool.closeReady(before.address());
         boolean isSameProcess = before != null && before.generation() == member.generation();
         if (isSameProcess && before != null && before.isLive() == member.isLive()) return;
-        if (before != null && !member.equals(context.host.memberAt(address))) { // another has its address now
+        boolean hasLostAddress = before != null && !member.equals(context.host.memberAt(address));
+        if (hasLostAddress || isSameProcess && member.status() == Status.LEFT) { // the path is still in use
             paths.updateReport(address);
             return;
         }
@@ -591,7 +592,7 @@ public final class Transport {
 
         @Override
         public boolean hasOtherWay(Address peer) {
-            return context.isLiveMember(peer)
+            return context.mayAnswer(peer)
                     && !paths.route(peer, true).isTcp()
                     && packetSender.handshakeEndNanos(peer) < context.nowNanos
                     && (!context.host.isCongested() || paths.isConfirmed(peer));
@@ -605,7 +606,7 @@ public final class Transport {
         @Override
         public void onUnsent(Address peer, List<Encodable> messages) {
             for (Encodable unsent : messages)
-                if (!context.isLiveMember(peer) || !channels.send(peer, unsent)) failedPeers.add(peer);
+                if (!context.mayAnswer(peer) || !channels.send(peer, unsent)) failedPeers.add(peer);
         }
     }
 

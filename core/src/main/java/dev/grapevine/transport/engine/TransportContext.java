@@ -3,6 +3,7 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effects;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.transport.EncryptionMode;
 import dev.grapevine.transport.TransportMode;
@@ -174,6 +175,12 @@ final class TransportContext {
     boolean isLiveMember(Address address) {
         Member member = host.memberAt(address);
         return member != null && member.isLive();
+    }
+
+    /** Returns whether a member is worth a detour. One that has announced its leave still finishes its requests. */
+    boolean mayAnswer(Address address) {
+        Member member = host.memberAt(address);
+        return member != null && member.status() != Status.FAILED;
     }
 
     /** Returns 32 bits that a peer cannot predict. */
