@@ -26,7 +26,7 @@ abstract class ExportingCommand extends ManagementCommand {
     /** @param current false if the replica may lack writes of others */
     record Exported(String node, boolean current, long keys) {}
 
-    @Parameters(paramLabel = "COLLECTION", description = "Maps, sets and counters; by default all but Grapevine's own.")
+    @Parameters(paramLabel = "COLLECTION", description = "Maps, sets and counters; by default all that users wrote.")
     private List<String> collections = new ArrayList<>();
 
     @Option(

@@ -62,7 +62,7 @@ final class SetAsideCommand extends ManagementCommand {
     static final class Import extends WriteCommand {
         @Parameters(
                 paramLabel = "COLLECTION",
-                description = "Maps, sets and counters; by default all but Grapevine's own.")
+                description = "Maps, sets and counters; by default all that users wrote.")
         private List<String> collections = new ArrayList<>();
 
         @Option(names = "--overwrite", description = "Also replace the values that the cluster has.")
