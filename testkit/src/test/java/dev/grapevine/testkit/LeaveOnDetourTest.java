@@ -8,7 +8,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.membership.Status;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A node that has announced its leave still finishes its requests, so its peers must keep their way to it. */
 class LeaveOnDetourTest {
@@ -18,17 +18,24 @@ class LeaveOnDetourTest {
         return cluster.node(node).rpc().method(name, Codec.STRING, Codec.STRING);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"TCP dropped", "TCP rejected", "UDP dropped", "relayed"})
-    void aLeavingNodeGetsTheLargeResponseThatItsHandlerWaitsFor(String defect) {
+    private static void breakPath(SimulatedCluster cluster, String defect) {
+        switch (defect) {
+            case "TCP dropped" -> cluster.dropTcp(1);
+            case "TCP rejected" -> cluster.rejectTcp(1);
+            case "UDP dropped" -> cluster.dropUdp(1);
+            default -> cluster.disconnect(0, 1);
+        }
+    }
+
+    @ParameterizedTest(name = "{0} {1} the leave")
+    @CsvSource({
+        "TCP dropped, before", "TCP rejected, before", "UDP dropped, before", "relayed, before",
+        "TCP dropped, during", "TCP rejected, during", "UDP dropped, during", "relayed, during"
+    })
+    void aLeavingNodeGetsTheLargeResponseThatItsHandlerWaitsFor(String defect, String when) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.awaitJoined();
-            switch (defect) {
-                case "TCP dropped" -> cluster.dropTcp(1);
-                case "TCP rejected" -> cluster.rejectTcp(1);
-                case "UDP dropped" -> cluster.dropUdp(1);
-                default -> cluster.disconnect(0, 1);
-            }
+            if (when.equals("before")) breakPath(cluster, defect);
             String caller = cluster.node(0).name();
             String leaver = cluster.node(1).name();
             method(cluster, 0, "inner")
@@ -46,6 +53,7 @@ class LeaveOnDetourTest {
             cluster.runFor(ofMillis(800));
             assertThat(cluster.node(0).member(leaver).orElseThrow().status()).isEqualTo(Status.LEFT);
             assertThat(response).isNotDone();
+            if (when.equals("during")) breakPath(cluster, defect);
 
             assertThat(response.join().value()).isEqualTo(LARGE);
         }

@@ -248,7 +248,7 @@ final class Paths {
         }
         if (!check.isEscalated) return;
         if (!path.route.isTcp() && !path.preferred.isTcp() && check.round % TCP_ROUND == 0) probe(path, Route.TCP);
-        if (check.round < RELAY_ROUND && !path.route.isRelay() || !context.isLiveMember(path.peer)) return;
+        if (check.round < RELAY_ROUND && !path.route.isRelay() || !context.mayAnswer(path.peer)) return;
         int asked = 0;
         Address proven = lastRelay;
         if (proven != null && !proven.equals(path.peer) && context.isLiveMember(proven)) probe(path, Route.via(proven));
