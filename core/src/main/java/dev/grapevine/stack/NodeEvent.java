@@ -25,8 +25,8 @@ public sealed interface NodeEvent extends Event {
             @Nullable PeerIdentity identity) implements NodeEvent {}
 
     /**
-     * The peers to persist for the next start. Published when they change, at an interval that grows to about
-     * a minute.
+     * The peers to persist for the next start. Published a second after they change, or later among thousands of members,
+     * and for the last time when the node begins to leave.
      */
     record KnownPeersChanged(List<KnownPeer> peers) implements NodeEvent {
         public KnownPeersChanged {

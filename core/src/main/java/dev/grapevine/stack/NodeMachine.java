@@ -12,7 +12,6 @@ import dev.grapevine.core.Limits;
 import dev.grapevine.core.Machine;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.core.RejectionReason;
-import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.OpenRing;
@@ -75,8 +74,7 @@ public final class NodeMachine implements Machine {
     /** The protocol version of this code, which is also the oldest that it supports. */
     public static final int PROTOCOL = 1;
 
-    private static final long MIN_KNOWN_PEERS_INTERVAL_NANOS = 1_000_000_000L; // the interval doubles each time
-    private static final long MAX_KNOWN_PEERS_INTERVAL_NANOS = 64_000_000_000L;
+    private static final long KNOWN_PEERS_DELAY_NANOS = 1_000_000_000L; // so that a burst of changes is one write
     private static final String HAS_LEFT = "the node has left the cluster";
     private static final int MAX_KNOWN_PEERS = 256;
     private static final long SNAPSHOT_NANOS_PER_MEMBER =
@@ -95,9 +93,9 @@ public final class NodeMachine implements Machine {
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final Context context = new Context();
     private final WallClock clock = new WallClock();
-    private long knownPeersVersion;
-    private long knownPeersIntervalNanos = MIN_KNOWN_PEERS_INTERVAL_NANOS;
-    private long knownPeersDueNanos; // next check for changed peer addresses; 0 at the start
+    private List<KnownPeer> knownPeers; // as last published
+    private long knownPeersVersion; // of the member list that they come from
+    private long knownPeersDueNanos; // 0 at the start, when the membership protocol gets the stored ones
     private long joinDueNanos = Long.MAX_VALUE; // pending joins complete at this time even if no seed has responded
     private final List<Long> pendingJoins = new ArrayList<>(); // ids of pending join commands
     private final Set<Long> openCommands = new LinkedHashSet<>(); // neither completed nor rejected yet
@@ -120,6 +118,7 @@ public final class NodeMachine implements Machine {
      */
     public NodeMachine(NodeSettings settings, SplittableGenerator random, Interner interner) {
         this.settings = settings;
+        knownPeers = settings.knownPeers();
         this.interner = interner;
         Member self = new Member(
                 settings.name(),
@@ -194,6 +193,9 @@ public final class NodeMachine implements Machine {
             perform();
             transport.flush();
         }
+        if (membership.version() != knownPeersVersion && knownPeersDueNanos == Long.MAX_VALUE)
+            knownPeersDueNanos =
+                    nowNanos + Math.max(KNOWN_PEERS_DELAY_NANOS, SNAPSHOT_NANOS_PER_MEMBER * membership.liveMembers());
     }
 
     @Override
@@ -216,8 +218,7 @@ public final class NodeMachine implements Machine {
             if (knownPeersDueNanos > 0) publishKnownPeers();
             else if (!settings.knownPeers().isEmpty())
                 toMembership(new Membership.Input.KnownPeers(settings.knownPeers()));
-            knownPeersDueNanos = context.nowNanos + knownPeersIntervalNanos;
-            knownPeersIntervalNanos = Backoff.delay(knownPeersIntervalNanos, 1, MAX_KNOWN_PEERS_INTERVAL_NANOS);
+            knownPeersDueNanos = Long.MAX_VALUE;
         }
         if (context.nowNanos >= joinDueNanos) completeJoins();
         toMembership(new Membership.Input.Tick());
@@ -225,15 +226,19 @@ public final class NodeMachine implements Machine {
     }
 
     private void publishKnownPeers() {
-        if (membership.version() == knownPeersVersion) return;
+        if (knownPeersDueNanos == 0) return;
         knownPeersVersion = membership.version();
+        // Nodes that leave together would forget each other, and each would be a majority after its restart.
+        if (leaveCommandId >= 0) return;
         // Without these, a minority would take itself for the whole cluster after its next restart.
         List<KnownPeer> peers = new ArrayList<>(membership.awaitedPeers());
         for (Member member : membership.members())
             if (peers.size() < MAX_KNOWN_PEERS
                     && member.status() != Status.LEFT
                     && !member.name().equals(settings.name())) peers.addAll(KnownPeer.of(member));
-        context.publish(new NodeEvent.KnownPeersChanged(peers));
+        if (peers.equals(knownPeers)) return;
+        knownPeers = List.copyOf(peers);
+        context.publish(new NodeEvent.KnownPeersChanged(knownPeers));
     }
 
     private void handleCommand(long id, Command command) {
@@ -308,19 +313,20 @@ public final class NodeMachine implements Machine {
             boolean isOnlyOnDisk = member == null
                     && settings.knownPeers().stream()
                             .anyMatch(peer -> peer.name().equals(name));
-            if (isOnlyOnDisk) {
-                knownPeersVersion = -1;
-                knownPeersDueNanos = Math.min(knownPeersDueNanos, context.nowNanos + 1); // a restart often follows
-            } else if (member == null && !isAwaited)
+            if (member == null && !isAwaited && !isOnlyOnDisk)
                 throw new CommandRejectedException(RejectionReason.UNKNOWN_MEMBER, "unknown member: " + name);
             if (member != null && member.status() != Status.FAILED && !isAwaited)
                 throw new CommandRejectedException(
                         RejectionReason.CONFLICT, "cannot force " + name + " to leave: it has not failed");
         }
-        if (command instanceof MemberCommand.Leave) leaveCommandId = id;
+        if (command instanceof MemberCommand.Leave) {
+            publishKnownPeers();
+            leaveCommandId = id;
+        }
         Member before = membership.self();
         toMembership(new Membership.Input.CommandReceived(command));
         if (command instanceof MemberCommand.SetTags) protocols.onTagsChanged(before, context);
+        if (command instanceof MemberCommand.ForceLeave) publishKnownPeers(); // a restart often follows
         switch (command) {
             case MemberCommand.Join join -> {
                 protocols.onSeedsAdded(context);

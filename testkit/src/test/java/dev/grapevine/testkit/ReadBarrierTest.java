@@ -110,6 +110,59 @@ class ReadBarrierTest {
         assertThat(read(cluster, 0)).isEqualTo("v");
     }
 
+    /** Lets the nodes run for a while with data directories, and with the first node as the only seed. */
+    private static void runWithDisks(SimulatedCluster cluster, Path folder) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(folder.resolve("node-" + i)));
+        cluster.seedProvider(self -> List.of("10.0.0.1:7946"));
+        cluster.runFor(Duration.ofSeconds(130));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aNodeThatCrashesSoonAfterAScaleOutKnowsThatItIsAMinority(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        cluster.add();
+        cluster.add();
+        cluster.awaitJoined();
+        cluster.runFor(Duration.ofSeconds(2));
+
+        cluster.partition(0);
+        cluster.restart(0);
+        cluster.runFor(Duration.ofMinutes(1));
+
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("grapevine force-leave node-1 node-2");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void theLastNodeOfAScaleInRestartsWithoutAnOperator(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        map(cluster, 1).put("k", "v").join();
+        for (int i = 2; i >= 0; i--) cluster.node(i).close();
+
+        cluster.start(0);
+
+        assertThat(read(cluster, 0)).isEqualTo("v");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void nodesThatLeaveTogetherDoNotForgetEachOther(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        cluster.node(1).rpc().method("hangs", Codec.STRING, Codec.STRING).onRequest(request -> {});
+        cluster.node(0).rpc().method("hangs", Codec.STRING, Codec.STRING).request("node-1", "", Duration.ofSeconds(30));
+        cluster.runFor(Duration.ofMillis(100));
+        var slowLeave = cluster.node(1).leave();
+        cluster.runFor(Duration.ofMillis(500));
+        cluster.node(2).close();
+        cluster.runFor(Duration.ofSeconds(2));
+        assertThat(slowLeave).as("the request holds it up").isNotDone();
+        cluster.node(1).close();
+
+        cluster.partition(1);
+        cluster.start(1);
+        cluster.runFor(Duration.ofMinutes(1));
+
+        assertThatThrownBy(() -> read(cluster, 1)).hasMessageContaining("grapevine force-leave node-0 node-2");
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void forceLeaveForgetsPeersThatAreOnlyOnDisk(SimulatedCluster cluster, @TempDir Path folder) {
         cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(folder.resolve("node-" + i)));
