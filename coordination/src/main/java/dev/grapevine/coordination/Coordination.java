@@ -99,6 +99,11 @@ public final class Coordination {
                 });
     }
 
+    /** Returns whether the group can grant this member a lock now, as far as it knows. {@link #available} waits for that. */
+    public boolean isAvailable() {
+        return runner.ring.unavailableReason().isEmpty();
+    }
+
     /**
      * Sets whether the application can do its work; it can by default. A member that is not ready starts no job, and does not {@linkplain
      * DistributedLock#onElected lead}, while another can. Runs that are under way go on. The member is not ready either while

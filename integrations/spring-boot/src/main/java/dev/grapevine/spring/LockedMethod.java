@@ -1,8 +1,10 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.DistributedLock;
 import dev.grapevine.coordination.Lease;
+import dev.grapevine.spring.CallRefusedException.Reason;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -106,19 +108,24 @@ final class LockedMethod implements MethodInterceptor {
                     : lock.withResponseTimeout(RESPONSE_TIMEOUT)
                             .tryAcquire()
                             .get()
-                            .orElseThrow(() -> refusal(lock + " is held by another caller", null));
+                            .orElseThrow(() -> refusal(Reason.LOCK_HELD, lock + " is held by another caller", null));
             if (timeout != null) lease.expireAfter(timeout);
             return lease;
         } catch (ExecutionException e) {
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            throw refusal(String.valueOf(cause.getMessage()), cause);
+            boolean isHeld = waitTime.isPositive()
+                    && cause instanceof ClusterTimeoutException timedOut
+                    && timedOut.missing().isEmpty()
+                    && group.isAvailable();
+            throw refusal(
+                    isHeld ? Reason.LOCK_HELD : Reason.LOCK_UNAVAILABLE, String.valueOf(cause.getMessage()), cause);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw refusal("the wait for " + lock + " was interrupted", e);
+            throw refusal(Reason.LOCK_UNAVAILABLE, "the wait for " + lock + " was interrupted", e);
         }
     }
 
-    private static CallRefusedException refusal(String message, @Nullable Throwable cause) {
-        return new CallRefusedException(CallRefusedException.Reason.LOCK_UNAVAILABLE, RETRY_AFTER, message, cause);
+    private static CallRefusedException refusal(Reason reason, String message, @Nullable Throwable cause) {
+        return new CallRefusedException(reason, RETRY_AFTER, message, cause);
     }
 }

@@ -2,7 +2,6 @@ package dev.grapevine.spring;
 
 import java.time.Duration;
 import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
@@ -12,7 +11,7 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 final class RefusedRequests {
     @ExceptionHandler
     ResponseEntity<Void> onRefusal(CallRefusedException refusal) {
-        return ResponseEntity.status(HttpStatus.TOO_MANY_REQUESTS)
+        return ResponseEntity.status(refusal.httpStatus())
                 .header(HttpHeaders.RETRY_AFTER, retryAfterHeader(refusal.retryAfter()))
                 .build();
     }

@@ -284,9 +284,27 @@ class GrapevineLockTest {
                     Duration start = cluster.now();
                     assertThatThrownBy(() -> accounts.change("ann", GrapevineLockTest::never))
                             .hasMessageContaining(message)
-                            .hasFieldOrPropertyWithValue("reason", CallRefusedException.Reason.LOCK_UNAVAILABLE);
+                            .hasFieldOrPropertyWithValue("reason", CallRefusedException.Reason.LOCK_HELD);
                     assertThat(cluster.now().minus(start).toSeconds()).isEqualTo(seconds);
                     accounts.change("bob", () -> {});
+                },
+                "wait=" + waitTime);
+    }
+
+    @ParameterizedTest(name = "wait {0}, cut off for {1} s")
+    @CsvSource({"0, 0", "0, 30", "1s, 0", "1s, 30", "10s, 0"})
+    void aNodeWithoutAMajorityIsUnavailableAndDoesNotBlameOtherCallers(String waitTime, long cutOffSeconds) {
+        withAccounts(
+                accounts -> {
+                    cluster.partition(0);
+                    cluster.runFor(ofSeconds(cutOffSeconds));
+                    List<Integer> statuses = new ArrayList<>();
+                    for (int i = 0; i < 10; i++) {
+                        String account = "account-" + i;
+                        if (catchThrowable(() -> accounts.change(account, () -> {})) instanceof CallRefusedException e)
+                            statuses.add(e.httpStatus());
+                    }
+                    assertThat(statuses).isNotEmpty().containsOnly(503);
                 },
                 "wait=" + waitTime);
     }

@@ -20,7 +20,7 @@ class Coupons {
         return "coupon " + UUID.randomUUID() + "\n";
     }
 
-    /** Without this method, each refusal would be a 429 without a body. */
+    /** Without this method, a refusal would have no body. */
     @ExceptionHandler
     ResponseEntity<String> onRefusal(CallRefusedException refusal) {
         if (refusal.reason() == CallRefusedException.Reason.LIMIT_UNAVAILABLE)
