@@ -65,7 +65,7 @@ final class Nemesis {
                     this::renewCertificates,
                     this::partition));
             cycles++;
-            if (cluster.canSkewClocks()) actions.add(() -> skewClock(pick(cluster.members())));
+            actions.add(() -> skewClock(pick(cluster.members())));
             if (Boolean.getBoolean("grapevine.onlyRollouts"))
                 actions.subList(1, actions.size()).clear();
             Collections.shuffle(actions, random);

@@ -53,7 +53,7 @@ final class SoakCluster implements AutoCloseable {
     private final Map<String, Integer> ids = new HashMap<>(); // of the members' latest processes
     private final Map<String, Duration> clockOffsets = new HashMap<>();
     private final List<String> disks = new ArrayList<>(); // the member names, whose positions number the disks
-    private final Optional<Path> libfaketime;
+    private final Path libfaketime;
     private final CertificateAuthority ca;
     private int replacements;
     private int starts;
@@ -74,7 +74,9 @@ final class SoakCluster implements AutoCloseable {
             libfaketime = libraries
                     .map(path -> path.resolve("faketime/libfaketime.so.1"))
                     .filter(Files::exists)
-                    .findAny();
+                    .findAny()
+                    .orElseThrow(() -> new IOException(
+                            "the clock faults need libfaketime: install the Debian package of that name"));
         }
         mount(Path.of("/run")); // where ip keeps its namespaces
         network = new TestNetwork();
@@ -186,8 +188,8 @@ final class SoakCluster implements AutoCloseable {
             environment.put("JAVA_HOME", System.getProperty("java.home"));
             environment.put("GRAPEVINE_HTTP_TOKEN", TOKEN);
 
-            if (canSkewClocks() && members().contains(name)) {
-                environment.put("LD_PRELOAD", libfaketime.orElseThrow().toString());
+            if (members().contains(name)) {
+                environment.put("LD_PRELOAD", libfaketime.toString());
                 environment.put(
                         "FAKETIME_TIMESTAMP_FILE",
                         writeClock(name, Duration.ZERO).toString());
@@ -313,10 +315,6 @@ final class SoakCluster implements AutoCloseable {
 
     void unblockUdp(String name) throws IOException, InterruptedException {
         run("ip", "netns", "exec", network.namespace(host(name)), "nft", "flush", "ruleset");
-    }
-
-    boolean canSkewClocks() {
-        return libfaketime.isPresent();
     }
 
     /** Sets how far a member's wall clock is off. */

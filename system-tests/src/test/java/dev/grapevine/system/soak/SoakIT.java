@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * SoakInvariants} judges that. The test also checks what only real processes show: health reports the lasting faults, the
  * agents answer by HTTP and DNS, HTTP sessions keep their promises ({@link SessionLoad}), no call fails in a graceful rollout
  * ({@link FailedCalls}), and {@link ResourceUse} does not grow. Its log says how idle the machine was, for the choice of a rate.
- * Needs Linux with {@code unshare}, {@code ip} and {@code nft}, and libfaketime for clock faults.
+ * Needs Linux with {@code unshare}, {@code ip}, {@code nft} and libfaketime.
  *
  * <pre>
  * scripts/long-runs soak

@@ -43,7 +43,6 @@ public final class SoakRun {
         int seconds = 60 * Integer.getInteger("grapevine.minutes", 120);
         double loadStoppedAt;
         try (SoakCluster cluster = new SoakCluster(directory, journal, initial, args[1])) {
-            if (!cluster.canSkewClocks()) log.print("libfaketime is not installed: no clock faults");
             Nemesis nemesis = new Nemesis(cluster, journal, log);
             nemesis.startAll();
             double end = journal.now() + seconds;
