@@ -55,7 +55,7 @@ public final class InspectSerfCommand extends ReportingCommand {
     @Option(
             names = "--probe-tcp",
             description = "Also test TCP between the nodes, by advancing their Lamport clock of joins and leaves."
-                    + " The result takes their next push/pull, usually 30s.")
+                    + " The result takes their next push/pull, usually 30 to 60s.")
     private boolean probesTcp;
 
     @Mixin
@@ -72,7 +72,7 @@ public final class InspectSerfCommand extends ReportingCommand {
         SerfInspector inspector =
                 new SerfInspector(client, consul.toPool(output), address, options.hasDashboard(output), probesTcp);
         if (!probesTcp || !options.isOnce()) return options.run(output, new SnapshotDiff(inspector));
-        output.printError("Waiting for the nodes' next push/pull, usually 30 s, or minutes if TCP is blocked.");
+        output.printError("Waiting for the nodes' next push/pull, usually 30 to 60 s, or minutes if TCP is blocked.");
         return options.run(output, new SnapshotDiff(inspector::awaitTcpProbe));
     }
 }

@@ -6,11 +6,15 @@ import dev.grapevine.inspect.Condition;
 import dev.grapevine.inspect.Responses;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
@@ -19,6 +23,7 @@ import java.util.stream.Stream;
  * Tests whether the members reach each other over TCP, which carries joins and anti-entropy. Their state does not show that,
  * and no message makes a member connect to another. So this advances the Lamport clock of joins and leaves on each member to a
  * value of its own, its mark. Only a push/pull copies a clock exactly, so a member with another's mark proves an exchange.
+ * These exchanges must connect all members, since each side of a firewall has its own.
  * Unlike the clocks of events and queries, this one may differ between members by any amount without a message being dropped.
  */
 final class SerfTcpProbe {
@@ -27,7 +32,8 @@ final class SerfTcpProbe {
     private static final int MIN_STEP = 50; // far enough that joins and leaves do not turn one mark into another
     private static final long MAX_CLOCK = Long.MAX_VALUE / 2;
 
-    private record Mark(String member, long setNanos, boolean hasSpread) {}
+    /** @param holders the member, and those that have shown its value since */
+    private record Mark(String member, long setNanos, Set<String> holders) {}
 
     private final SerfClient client;
     private final boolean isEnabled;
@@ -70,18 +76,19 @@ final class SerfTcpProbe {
         List<String> cutOff = new ArrayList<>();
         List<String> pending = new ArrayList<>();
         List<String> due = new ArrayList<>();
+        Set<String> connected = largestGroup(clocks.keySet());
         clocks.forEach((name, clock) -> {
             Mark mark = marks.get(clock);
-            Long proven = provenSinceNanos.get(name);
-            boolean isUnderTest = mark != null && mark.member().equals(name) && !mark.hasSpread();
+            Long proven = connected.contains(name) ? provenSinceNanos.get(name) : null;
+            boolean isUnderTest = mark != null && (mark.holders().size() == 1 || !connected.contains(name));
             if (isUnderTest && now - Objects.requireNonNull(mark).setNanos() > limit.toNanos()) cutOff.add(name);
             else if (proven == null) pending.add(name);
-            else tcp.verified("each node that was asked has exchanged its state with another");
+            else tcp.verified("exchanges of state connect all nodes that were asked");
             if (!isUnderTest && (proven == null || now - proven > limit.toNanos())) due.add(name);
         });
         mark(due, alive, clocks);
         if (!cutOff.isEmpty())
-            tcp.degraded("no node has exchanged its state with " + abbreviate(cutOff) + " over TCP for "
+            tcp.degraded("no other node has exchanged its state with " + abbreviate(cutOff) + " over TCP for "
                     + limit.toSeconds() + " s, so joins may fail and lost gossip is not repaired: check the firewall");
         if (!pending.isEmpty()) tcp.notObserved("waiting for the next push/pull of " + abbreviate(pending));
         isWaiting = !pending.isEmpty() && now - startNanos < 2 * limit.toNanos();
@@ -98,7 +105,7 @@ final class SerfTcpProbe {
         clocks.forEach((name, clock) -> {
             Mark mark = marks.get(clock);
             if (mark == null || mark.member().equals(name)) return;
-            marks.put(clock, new Mark(mark.member(), mark.setNanos(), true));
+            mark.holders().add(name);
             for (String member : List.of(name, mark.member()))
                 provenSinceNanos.merge(member, mark.setNanos(), (one, other) -> one - other > 0 ? one : other);
         });
@@ -106,6 +113,27 @@ final class SerfTcpProbe {
                 .removeIf(
                         mark -> mark.getValue().setNanos() - expiredNanos < 0 && !clocks.containsValue(mark.getKey()));
         provenSinceNanos.values().removeIf(proven -> proven - expiredNanos < 0);
+    }
+
+    /** Returns the largest group of these members that exchanges have connected, directly or through others. */
+    private Set<String> largestGroup(Set<String> members) {
+        Map<String, List<Mark>> unvisited = new HashMap<>(); // the marks that each member has held
+        for (Mark mark : marks.values())
+            for (String holder : mark.holders())
+                unvisited.computeIfAbsent(holder, name -> new ArrayList<>()).add(mark);
+        Set<String> largest = Set.of();
+        for (String first : members) {
+            Set<String> group = new HashSet<>();
+            for (Deque<String> queue = new ArrayDeque<>(List.of(first)); !queue.isEmpty(); ) {
+                String name = queue.remove();
+                List<Mark> held = unvisited.remove(name);
+                if (held == null) continue;
+                if (members.contains(name)) group.add(name);
+                for (Mark mark : held) queue.addAll(mark.holders());
+            }
+            if (group.size() > largest.size()) largest = group;
+        }
+        return largest;
     }
 
     /** The steps are random, so that two inspectors do not take each other's marks for their own. */
@@ -117,7 +145,7 @@ final class SerfTcpProbe {
         for (String name : members) {
             value += ThreadLocalRandom.current().nextInt(MIN_STEP, 2 * MIN_STEP);
             values.put(name, value);
-            marks.put(value, new Mark(name, System.nanoTime(), false));
+            marks.put(value, new Mark(name, System.nanoTime(), new HashSet<>(Set.of(name))));
         }
         // A member that has missed its mark gets another at the next poll.
         Responses.of(values, (name, clock) -> client.advanceClock(Objects.requireNonNull(alive.get(name)), clock));

@@ -130,13 +130,26 @@ class SerfOutageDrillIT {
             drop(5, hook, "ip saddr != %1$s ip daddr != %1$s tcp dport 7946".formatted(fixture.network.gateway()));
         assertThat(inspect(1, 1, "--no-color")).contains("health is unknown", "--probe-tcp");
         assertThat(inspect(1, 1, "--probe-tcp"))
-                .contains("is degraded: no node has exchanged its state with n5 over TCP");
+                .contains("is degraded: no other node has exchanged its state with n5 over TCP");
 
         // The clocks are far apart now, which must not hinder queries or a leave. Serf's gossip of a single query may
         // miss a member in any cluster.
         within(LIMIT).until(() -> agents.getLast().run(REAL, "reachability").status() == 0);
         assertThat(agents.getLast().run(REAL, "leave").status()).isZero();
         agents.getFirst().awaitStatus("n5", "left", LIMIT);
+    }
+
+    /** Each node exchanges its state with one on its own side, but no join and no repair crosses the firewall. */
+    @Test
+    void onlyTcpIsBlockedBetweenTwoSubnets() throws Exception {
+        String others = "{ %s, %s, %s }".formatted(address(1), address(2), address(3));
+        for (int host : List.of(4, 5)) {
+            drop(host, "input", "ip saddr " + others + " tcp dport 7946");
+            drop(host, "output", "ip daddr " + others + " tcp dport 7946");
+        }
+        assertThat(inspect(1, 1, "--probe-tcp"))
+                .containsPattern(
+                        "is degraded: no other node has exchanged its state with (n4, n5|n1, n2, n3) over TCP");
     }
 
     @Test
