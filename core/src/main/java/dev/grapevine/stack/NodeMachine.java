@@ -76,7 +76,6 @@ public final class NodeMachine implements Machine {
 
     private static final long KNOWN_PEERS_DELAY_NANOS = 1_000_000_000L; // so that a burst of changes is one write
     private static final String HAS_LEFT = "the node has left the cluster";
-    private static final int MAX_KNOWN_PEERS = 256;
     private static final long SNAPSHOT_NANOS_PER_MEMBER =
             500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
     private static final long MIN_ACK_TIMEOUT_NANOS = 200_000_000L;
@@ -93,8 +92,7 @@ public final class NodeMachine implements Machine {
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final Context context = new Context();
     private final WallClock clock = new WallClock();
-    private List<KnownPeer> knownPeers; // as last published
-    private long knownPeersVersion; // of the member list that they come from
+    private final StoredPeers storedPeers;
     private long knownPeersDueNanos; // 0 at the start, when the membership protocol gets the stored ones
     private long joinDueNanos = Long.MAX_VALUE; // pending joins complete at this time even if no seed has responded
     private final List<Long> pendingJoins = new ArrayList<>(); // ids of pending join commands
@@ -118,7 +116,6 @@ public final class NodeMachine implements Machine {
      */
     public NodeMachine(NodeSettings settings, SplittableGenerator random, Interner interner) {
         this.settings = settings;
-        knownPeers = settings.knownPeers();
         this.interner = interner;
         Member self = new Member(
                 settings.name(),
@@ -150,6 +147,7 @@ public final class NodeMachine implements Machine {
         if (settings.transport().dialsTls())
             membership.setHandshakes(new Handshakes(
                     transport::handshakeEndNanos, transport::lastHandshakeEndNanos, Transport.HANDSHAKE_TIMEOUT_NANOS));
+        storedPeers = new StoredPeers(settings.knownPeers(), membership);
         protocols = new ProtocolDispatcher(settings, random);
         management = new ManagementServer(settings, membership, transport);
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
@@ -193,7 +191,7 @@ public final class NodeMachine implements Machine {
             perform();
             transport.flush();
         }
-        if (membership.version() != knownPeersVersion && knownPeersDueNanos == Long.MAX_VALUE)
+        if (storedPeers.isStale() && leaveCommandId < 0 && knownPeersDueNanos == Long.MAX_VALUE)
             knownPeersDueNanos =
                     nowNanos + Math.max(KNOWN_PEERS_DELAY_NANOS, SNAPSHOT_NANOS_PER_MEMBER * membership.liveMembers());
     }
@@ -226,19 +224,9 @@ public final class NodeMachine implements Machine {
     }
 
     private void publishKnownPeers() {
-        if (knownPeersDueNanos == 0) return;
-        knownPeersVersion = membership.version();
         // Nodes that leave together would forget each other, and each would be a majority after its restart.
-        if (leaveCommandId >= 0) return;
-        // Without these, a minority would take itself for the whole cluster after its next restart.
-        List<KnownPeer> peers = new ArrayList<>(membership.awaitedPeers());
-        for (Member member : membership.members())
-            if (peers.size() < MAX_KNOWN_PEERS
-                    && member.status() != Status.LEFT
-                    && !member.name().equals(settings.name())) peers.addAll(KnownPeer.of(member));
-        if (peers.equals(knownPeers)) return;
-        knownPeers = List.copyOf(peers);
-        context.publish(new NodeEvent.KnownPeersChanged(knownPeers));
+        if (knownPeersDueNanos > 0 && leaveCommandId < 0 && storedPeers.update())
+            context.publish(new NodeEvent.KnownPeersChanged(storedPeers.list()));
     }
 
     private void handleCommand(long id, Command command) {
@@ -326,7 +314,10 @@ public final class NodeMachine implements Machine {
         Member before = membership.self();
         toMembership(new Membership.Input.CommandReceived(command));
         if (command instanceof MemberCommand.SetTags) protocols.onTagsChanged(before, context);
-        if (command instanceof MemberCommand.ForceLeave) publishKnownPeers(); // a restart often follows
+        if (command instanceof MemberCommand.ForceLeave(String name)) {
+            storedPeers.remove(name); // at once, since a restart often follows
+            context.publish(new NodeEvent.KnownPeersChanged(storedPeers.list()));
+        }
         switch (command) {
             case MemberCommand.Join join -> {
                 protocols.onSeedsAdded(context);

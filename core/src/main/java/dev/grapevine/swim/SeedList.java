@@ -105,7 +105,7 @@ final class SeedList {
     }
 
     private boolean hasJoined() {
-        mostMembers = Math.max(mostMembers, context.table.size());
+        mostMembers = Math.max(mostMembers, members());
         return mostMembers > 1;
     }
 
@@ -125,14 +125,19 @@ final class SeedList {
         List<String> names = knownPeers.stream().map(KnownPeer::name).distinct().toList();
         Set<String> awaited = names.stream()
                 .filter(name -> context.table.member(name) == null)
-                .limit(Math.max(1, names.size() + 1 - context.table.size()))
+                .limit(Math.max(1, names.size() + 1 - members()))
                 .collect(Collectors.toSet());
         return knownPeers.stream().filter(peer -> awaited.contains(peer.name())).toList();
     }
 
     private boolean lacksMajorityOf(Stream<Address> peers) {
-        mostMembers = Math.max(mostMembers, context.table.size());
+        mostMembers = Math.max(mostMembers, members());
         return 2 * mostMembers <= 1 + countOthers(peers);
+    }
+
+    /** Counts no member that has left, since it may be back under another name. */
+    private int members() {
+        return context.table.live() + context.table.failed();
     }
 
     /** Counts one address family, since a name may list each host in both. */

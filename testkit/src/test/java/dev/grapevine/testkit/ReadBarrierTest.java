@@ -132,6 +132,41 @@ class ReadBarrierTest {
         assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("grapevine force-leave node-1 node-2");
     }
 
+    @GrapevineTest(nodes = 7, seeds = 1)
+    void aMinorityDoesNotBecomeAMajorityByLeavingAndReturning(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        cluster.partition(0, 1, 2);
+        cluster.runFor(Duration.ofMinutes(1));
+        for (int restart = 0; restart < 3; restart++) {
+            for (int i = 2; i >= 0; i--) {
+                cluster.node(i).close();
+                cluster.runFor(Duration.ofSeconds(2));
+            }
+            for (int i = 0; i < 3; i++) cluster.start(i);
+            cluster.runFor(Duration.ofMinutes(2));
+
+            assertThat(cluster.node(0).liveMembers()).isEqualTo(3);
+            assertThatThrownBy(() -> read(cluster, 0), "after restart %d", restart)
+                    .hasMessageContaining("grapevine force-leave node-3 node-4 node-5 node-6");
+        }
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 1)
+    void aPeerThatLeavesAndReturnsUnderNewNamesCountsOnce(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        for (int i = 0; i < 5; i++) cluster.crash(i);
+        cluster.start(0);
+        for (int replacement = 0; replacement < 3; replacement++) {
+            Grapevine peer = cluster.add();
+            cluster.runFor(Duration.ofSeconds(30));
+
+            assertThat(cluster.node(0).liveMembers()).isEqualTo(2);
+            assertThatThrownBy(() -> read(cluster, 0), "beside %s", peer.name())
+                    .hasMessageContaining("since the start");
+            peer.close();
+        }
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void theLastNodeOfAScaleInRestartsWithoutAnOperator(SimulatedCluster cluster, @TempDir Path folder) {
         runWithDisks(cluster, folder);
