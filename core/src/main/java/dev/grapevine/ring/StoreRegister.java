@@ -105,7 +105,8 @@ final class StoreRegister {
                 isLeased && configuration.hasArbiter() && !votes() ? replaceVoters(context) : Long.MAX_VALUE;
         if (client.isCurrent() && client.endedNanos() >= readNanos) readNanos = Long.MAX_VALUE;
         boolean leads = configuration.hasArbiter() && configuration.leader() == process && isOurs();
-        long callNanos = isWriting() || isOutside && client.isAbsent()
+        boolean mustConfirm = leads && !client.hasConfirmed(configuration.epoch());
+        long callNanos = isWriting() || mustConfirm || isOutside && client.isAbsent()
                 ? 0
                 : Math.min(readNanos, leads ? heartbeatNanos : nextPollNanos(isOutside, members));
         if (callNanos == Long.MAX_VALUE) client.forgetFailure();
@@ -274,7 +275,7 @@ final class StoreRegister {
     int authorityMillis(RingContext context) {
         if (!configuration.hasArbiter() || configuration.leader() != process) return Renewal.UNLIMITED;
         Deadline until = client.authority();
-        if (context.hasPassed(until)) return 0;
+        if (context.hasPassed(until) || !client.hasConfirmed(configuration.epoch())) return 0;
         return (int) Math.min(
                 (until.nanos() - context.nowNanos()) / 1_000_000,
                 until.epochMillis() - context.node().epochMillis());

@@ -2,9 +2,14 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Arbiter;
 import dev.grapevine.NodeHealth;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.BitSet;
+import java.util.Optional;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -112,6 +117,53 @@ class ArbiterStoreFaultsTest extends RingWithArbiter {
         run(GRACE - 10);
         assertThat(keysOf(0) + keysOf(1)).isEqualTo(KEYS.size());
         cluster.eventually("the newcomer takes over", Duration.ofSeconds(TAKEOVER), () -> keysOf(2) == KEYS.size());
+    }
+
+    /**
+     * One zone has a member and the primary, and the other a member and the synchronous replica. While they are cut off
+     * from each other, each write times out but can be read on the primary. Then the replica is promoted without them.
+     */
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void aWriteThatTimedOutAndIsLostInAFailoverGivesNoLease(boolean isLeaderWithPrimary) throws IOException {
+        InMemoryArbiter replica = new InMemoryArbiter();
+        BitSet withPrimary = new BitSet();
+        BitSet withReplica = new BitSet();
+        otherArbiters = index -> new Arbiter() {
+            private Arbiter store() {
+                return withReplica.get(index) ? replica : arbiter.client(() -> reachesArbiter.test(index));
+            }
+
+            @Override
+            public Optional<String> read(String key) throws Exception {
+                return store().read(key);
+            }
+
+            @Override
+            public boolean compareAndSet(String key, @Nullable String expected, String value) throws Exception {
+                boolean isWritten = store().compareAndSet(key, expected, value);
+                if (isWritten && withPrimary.get(index)) throw new IOException("no replica has confirmed the write");
+                return isWritten;
+            }
+        };
+        start(2, 1);
+        int near = isLeaderWithPrimary ? leader : 1 - leader;
+        int far = 1 - near;
+        String replicated = arbiter.read(recordKey).orElseThrow();
+        replica.compareAndSet(recordKey, null, replicated);
+        withPrimary.set(near);
+        reachesArbiter = index -> index == near;
+        cluster.partition(near);
+        run(20);
+        assertThat(epochIn(arbiter.read(recordKey).orElseThrow())).isNotEqualTo(epochIn(replicated));
+
+        withReplica.set(far);
+
+        cluster.always(
+                "no key has two owners",
+                Duration.ofSeconds(GRACE),
+                () -> KEYS.stream().allMatch(key -> owners(key) <= 1));
+        assertThat(keysOf(far)).isEqualTo(KEYS.size());
     }
 
     @Test

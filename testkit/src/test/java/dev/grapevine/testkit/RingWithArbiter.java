@@ -61,7 +61,7 @@ abstract class RingWithArbiter extends RingOnPods {
         };
     }
 
-    private static String epochIn(String record) {
+    static String epochIn(String record) {
         return record.replaceAll(".*epoch=(\\d+).*", "$1");
     }
 
