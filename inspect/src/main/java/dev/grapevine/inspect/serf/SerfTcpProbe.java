@@ -81,7 +81,7 @@ final class SerfTcpProbe {
             Mark mark = marks.get(clock);
             Long proven = connected.contains(name) ? provenSinceNanos.get(name) : null;
             boolean isUnderTest = mark != null && (mark.holders().size() == 1 || !connected.contains(name));
-            if (isUnderTest && now - Objects.requireNonNull(mark).setNanos() > limit.toNanos()) cutOff.add(name);
+            if (isUnderTest && isOverdue(Objects.requireNonNull(mark), now, limit)) cutOff.add(name);
             else if (proven == null) pending.add(name);
             else tcp.verified("exchanges of state connect all nodes that were asked");
             if (!isUnderTest && (proven == null || now - proven > limit.toNanos())) due.add(name);
@@ -91,7 +91,12 @@ final class SerfTcpProbe {
             tcp.degraded("no other node has exchanged its state with " + abbreviate(cutOff) + " over TCP for "
                     + limit.toSeconds() + " s, so joins may fail and lost gossip is not repaired: check the firewall");
         if (!pending.isEmpty()) tcp.notObserved("waiting for the next push/pull of " + abbreviate(pending));
-        isWaiting = !pending.isEmpty() && now - startNanos < 2 * limit.toNanos();
+        isWaiting = !pending.isEmpty() && now - startNanos < 3 * limit.toNanos();
+    }
+
+    /** A group gets twice the time, since its members may pick only each other by chance: four nodes once in 2,000 limits. */
+    private static boolean isOverdue(Mark mark, long nowNanos, Duration limit) {
+        return nowNanos - mark.setNanos() > (mark.holders().size() == 1 ? 1 : 2) * limit.toNanos();
     }
 
     /** Returns the time in which each member starts at least two push/pulls. */

@@ -141,6 +141,7 @@ class SerfOutageDrillIT {
 
     /** Each node exchanges its state with one on its own side, but no join and no repair crosses the firewall. */
     @Test
+    @Timeout(420) // a group gets four minutes, and a single node two
     void onlyTcpIsBlockedBetweenTwoSubnets() throws Exception {
         String others = "{ %s, %s, %s }".formatted(address(1), address(2), address(3));
         for (int host : List.of(4, 5)) {
