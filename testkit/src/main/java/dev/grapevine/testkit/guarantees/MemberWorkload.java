@@ -26,6 +26,9 @@ final class MemberWorkload implements Workload {
                 .anyMatch(joined -> joined.instance() == instance && joined.at() <= at);
     }
 
+    /** The process is the first that holds application data. */
+    record FirstData() {}
+
     record DeclaredFailed(String member) {}
 
     /** Any other change of another member, for the reader of a timeline. */
@@ -44,6 +47,7 @@ final class MemberWorkload implements Workload {
     private final Set<Instance> joined = new HashSet<>();
     private final Map<Instance, Long> generations = new HashMap<>();
     private final Map<Instance, List<NodeHealth.Kind>> alarms = new HashMap<>();
+    private boolean hasSeenData;
 
     @Override
     public void start(Instance instance) {
@@ -68,6 +72,10 @@ final class MemberWorkload implements Workload {
         instance.node().member(instance.name()).map(Member::generation).ifPresent(generation -> {
             if (!generation.equals(generations.put(instance, generation))) instance.record(new Generation(generation));
         });
+        if (!hasSeenData && instance.node().state().status().usedBytes() > 0) {
+            hasSeenData = true;
+            instance.record(new FirstData());
+        }
         NodeHealth health = instance.node().health();
         List<NodeHealth.Kind> kinds =
                 health.reasons().stream().map(NodeHealth.Reason::kind).toList();

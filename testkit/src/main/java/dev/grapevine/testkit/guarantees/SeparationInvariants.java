@@ -46,14 +46,22 @@ final class SeparationInvariants {
         checks.require(
                 first == null
                         || at - since >= ColdStarts.CLOCK_RATE * window
-                        || since < History.SETTLING // the members had parted before they had one id
                         || ColdStarts.affected(history, since, at)
                         || wasFoundedAnew(history, since, at)
                         || hasMisdatedDisk(history, first.instance())
-                        || hasOverflowed(history, first),
+                        || hasOverflowed(history, first)
+                        || Excuse.FIRST_WRITE.applies(checks, hadNoIdYet(history, since)),
                 at,
                 "Alarms",
                 () -> "a member sets its state aside after " + Math.round(at - since) + " s apart at most");
+    }
+
+    /** The id comes with the first data, and a member that has not noticed a partition yet draws it for all. */
+    private static boolean hadNoIdYet(History history, double partedAt) {
+        return partedAt < History.SETTLING
+                || history.events(MemberWorkload.FirstData.class).stream()
+                        .limit(1)
+                        .anyMatch(data -> Math.abs(data.at() - partedAt) < History.SETTLING);
     }
 
     /** Only the wall clock tells the age of what a process has written that never joined. */

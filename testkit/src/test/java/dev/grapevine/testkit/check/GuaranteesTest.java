@@ -127,6 +127,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** An empty cluster splits. One node makes the first write before it notices, and is stopped. Then the other writes. */
+    @Test
+    void sidesThatPartAtTheFirstWriteMayBecomeTwoInstallations() {
+        var report = new Checker()
+                .replay(
+                        "seed=6729331 members=2 ledger disks database-seeds light-load settle(0,0,0) partition(2.254,4,2) scale-in(2.984,5.901,3)");
+        report.assertPassed();
+        assertThat(report.excuses()).containsKey("first-write");
+    }
+
     @Test
     void replacementsThatJoinBeforeTheCrashesAreDetectedMayBeAMinority() {
         new Checker()
