@@ -24,10 +24,7 @@ public sealed interface NodeEvent extends Event {
             Address from,
             @Nullable PeerIdentity identity) implements NodeEvent {}
 
-    /**
-     * The peers to persist for the next start. Published a second after they change, or later among thousands of members,
-     * and for the last time when the node begins to leave.
-     */
+    /** The peers to persist for the next start, as {@code StoredPeers} picks them. */
     record KnownPeersChanged(List<KnownPeer> peers) implements NodeEvent {
         public KnownPeersChanged {
             peers = List.copyOf(peers);

@@ -74,9 +74,8 @@ public final class NodeMachine implements Machine {
     /** The protocol version of this code, which is also the oldest that it supports. */
     public static final int PROTOCOL = 1;
 
-    private static final long KNOWN_PEERS_DELAY_NANOS = 1_000_000_000L; // so that a burst of changes is one write
     private static final String HAS_LEFT = "the node has left the cluster";
-    private static final long SNAPSHOT_NANOS_PER_MEMBER =
+    static final long SNAPSHOT_NANOS_PER_MEMBER =
             500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
     private static final long MIN_ACK_TIMEOUT_NANOS = 200_000_000L;
     private static final long MAX_ACK_TIMEOUT_NANOS = 500_000_000L; // a relay must be found within a request's timeout
@@ -93,7 +92,7 @@ public final class NodeMachine implements Machine {
     private final Context context = new Context();
     private final WallClock clock = new WallClock();
     private final StoredPeers storedPeers;
-    private long knownPeersDueNanos; // 0 at the start, when the membership protocol gets the stored ones
+    private boolean hasTicked; // the first tick gives the stored peers to the membership protocol
     private long joinDueNanos = Long.MAX_VALUE; // pending joins complete at this time even if no seed has responded
     private final List<Long> pendingJoins = new ArrayList<>(); // ids of pending join commands
     private final Set<Long> openCommands = new LinkedHashSet<>(); // neither completed nor rejected yet
@@ -191,16 +190,15 @@ public final class NodeMachine implements Machine {
             perform();
             transport.flush();
         }
-        if (storedPeers.isStale() && leaveCommandId < 0 && knownPeersDueNanos == Long.MAX_VALUE)
-            knownPeersDueNanos =
-                    nowNanos + Math.max(KNOWN_PEERS_DELAY_NANOS, SNAPSHOT_NANOS_PER_MEMBER * membership.liveMembers());
+        storedPeers.noteChanges(nowNanos);
     }
 
     @Override
     public long nextDeadlineNanos() {
         if (stopped) return Long.MAX_VALUE;
+        if (!hasTicked) return 0;
         return Math.min(
-                Math.min(Math.min(knownPeersDueNanos, joinDueNanos), transport.nextDeadlineNanos()),
+                Math.min(Math.min(storedPeers.nextDeadlineNanos(), joinDueNanos), transport.nextDeadlineNanos()),
                 Math.min(membership.nextDeadlineNanos(), protocols.nextDeadlineNanos()));
     }
 
@@ -212,21 +210,13 @@ public final class NodeMachine implements Machine {
     }
 
     private void tick() {
-        if (context.nowNanos >= knownPeersDueNanos) {
-            if (knownPeersDueNanos > 0) publishKnownPeers();
-            else if (!settings.knownPeers().isEmpty())
-                toMembership(new Membership.Input.KnownPeers(settings.knownPeers()));
-            knownPeersDueNanos = Long.MAX_VALUE;
-        }
+        if (!hasTicked && !settings.knownPeers().isEmpty())
+            toMembership(new Membership.Input.KnownPeers(settings.knownPeers()));
+        hasTicked = true;
+        if (storedPeers.tick(context.nowNanos)) context.publish(new NodeEvent.KnownPeersChanged(storedPeers.list()));
         if (context.nowNanos >= joinDueNanos) completeJoins();
         toMembership(new Membership.Input.Tick());
         protocols.tick(context);
-    }
-
-    private void publishKnownPeers() {
-        // Nodes that leave together would forget each other, and each would be a majority after its restart.
-        if (knownPeersDueNanos > 0 && leaveCommandId < 0 && storedPeers.update())
-            context.publish(new NodeEvent.KnownPeersChanged(storedPeers.list()));
     }
 
     private void handleCommand(long id, Command command) {
@@ -307,10 +297,7 @@ public final class NodeMachine implements Machine {
                 throw new CommandRejectedException(
                         RejectionReason.CONFLICT, "cannot force " + name + " to leave: it has not failed");
         }
-        if (command instanceof MemberCommand.Leave) {
-            publishKnownPeers();
-            leaveCommandId = id;
-        }
+        if (command instanceof MemberCommand.Leave) leaveCommandId = id;
         Member before = membership.self();
         toMembership(new Membership.Input.CommandReceived(command));
         if (command instanceof MemberCommand.SetTags) protocols.onTagsChanged(before, context);

@@ -11,14 +11,21 @@ import java.util.Set;
 
 /**
  * The peers that a node keeps in its data directory. After a restart it joins through them, and their number tells it
- * whether it is in a minority. So the list gets shorter only in a majority, or by an operator's command.
+ * whether it is in a minority. So the list grows at once, but shrinks only to a majority that has lasted.
  */
 final class StoredPeers {
     private static final int MAX_PEERS = 256;
+    private static final long BATCH_NANOS = 1_000_000_000L; // so that a burst of changes is one write
+    // Until then, a scale-in may be the beginning of a stop of all members, which will all come back.
+    private static final long SHRINK_DELAY_NANOS = 60_000_000_000L;
+    private static final long NEVER = Long.MAX_VALUE;
 
     private final Membership membership;
     private List<KnownPeer> peers;
     private long version; // of the member list at the last update
+    private int listedNames; // in it
+    private long updateNanos = NEVER;
+    private long shrinkNanos = NEVER;
 
     StoredPeers(List<KnownPeer> peers, Membership membership) {
         this.peers = peers;
@@ -29,9 +36,15 @@ final class StoredPeers {
         return peers;
     }
 
-    /** Returns whether the member list has changed since the last update. */
-    boolean isStale() {
-        return membership.version() != version;
+    long nextDeadlineNanos() {
+        return Math.min(updateNanos, shrinkNanos);
+    }
+
+    /** Schedules an update if the member list has changed. Called after every input. */
+    void noteChanges(long nowNanos) {
+        if (membership.version() != version && updateNanos == NEVER)
+            updateNanos =
+                    nowNanos + Math.max(BATCH_NANOS, NodeMachine.SNAPSHOT_NANOS_PER_MEMBER * membership.liveMembers());
     }
 
     /** Drops a peer that an operator has forced to leave. */
@@ -39,28 +52,46 @@ final class StoredPeers {
         peers = peers.stream().filter(peer -> !peer.name().equals(name)).toList();
     }
 
-    /** Takes over the member list. Returns whether that has changed the peers. */
-    boolean update() {
+    /** Takes over the member list if that is due. Returns whether the peers have changed. */
+    boolean tick(long nowNanos) {
+        if (nowNanos < nextDeadlineNanos()) return false;
+        updateNanos = NEVER;
         version = membership.version();
-        List<KnownPeer> next = new ArrayList<>();
-        String self = membership.self().name();
-        for (Member member : membership.members()) {
-            if (next.size() >= MAX_PEERS) break;
-            if (member.status() != Status.LEFT && !member.name().equals(self)) next.addAll(KnownPeer.of(member));
-        }
-        if (!membership.awaitedPeers().isEmpty() || membership.liveMembers() <= membership.failedMembers())
-            next.addAll(0, padding(next));
+        List<KnownPeer> next = listedPeers();
+        Set<String> listed = names(next);
+        int missing = names(peers).size() - listed.size();
+        if (missing <= 0 || !knowsItsMajority()) shrinkNanos = NEVER;
+        else if (shrinkNanos == NEVER || listed.size() < listedNames) shrinkNanos = nowNanos + SHRINK_DELAY_NANOS;
+        listedNames = listed.size();
+        if (nowNanos >= shrinkNanos) shrinkNanos = NEVER;
+        else next.addAll(0, earlierPeers(missing, listed));
         if (next.equals(peers)) return false;
         peers = List.copyOf(next);
         return true;
     }
 
-    /** Returns as many of the earlier peers as keep the number of names from falling. */
-    private List<KnownPeer> padding(List<KnownPeer> members) {
-        Set<String> listed = names(members);
-        int missing = names(peers).size() - listed.size();
-        Set<String> kept = new HashSet<>();
-        for (KnownPeer peer : peers) if (kept.size() < missing && !listed.contains(peer.name())) kept.add(peer.name());
+    private List<KnownPeer> listedPeers() {
+        List<KnownPeer> listed = new ArrayList<>();
+        String self = membership.self().name();
+        for (Member member : membership.members()) {
+            if (listed.size() >= MAX_PEERS) break;
+            if (member.status() != Status.LEFT && !member.name().equals(self)) listed.addAll(KnownPeer.of(member));
+        }
+        return listed;
+    }
+
+    /** With a partial view or in a name conflict, the member list does not show the cluster's size. */
+    private boolean knowsItsMajority() {
+        return membership.liveMembers() > membership.failedMembers()
+                && membership.awaitedPeers().isEmpty()
+                && !membership.hasPartialView()
+                && membership.conflictingMember() == null;
+    }
+
+    /** Returns the addresses of so many stored peers that are no longer listed. */
+    private List<KnownPeer> earlierPeers(int count, Set<String> listed) {
+        Set<String> kept = new HashSet<>(); // never iterated
+        for (KnownPeer peer : peers) if (kept.size() < count && !listed.contains(peer.name())) kept.add(peer.name());
         return peers.stream().filter(peer -> kept.contains(peer.name())).toList();
     }
 

@@ -168,34 +168,29 @@ class ReadBarrierTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
-    void theLastNodeOfAScaleInRestartsWithoutAnOperator(SimulatedCluster cluster, @TempDir Path folder) {
+    void theLastNodeOfAScaleInRestartsWithoutAnOperatorAfterAMinute(SimulatedCluster cluster, @TempDir Path folder) {
         runWithDisks(cluster, folder);
         map(cluster, 1).put("k", "v").join();
-        for (int i = 2; i >= 0; i--) cluster.node(i).close();
+        for (int i = 2; i > 0; i--) cluster.node(i).close();
+        cluster.runFor(Duration.ofSeconds(62));
 
-        cluster.start(0);
+        cluster.restart(0);
 
         assertThat(read(cluster, 0)).isEqualTo("v");
     }
 
-    @GrapevineTest(nodes = 3, seeds = 1)
-    void nodesThatLeaveTogetherDoNotForgetEachOther(SimulatedCluster cluster, @TempDir Path folder) {
+    @GrapevineTest(nodes = 4, seeds = 1)
+    void theLastNodeOfASlowStopOfAllStillAwaitsTheOthers(SimulatedCluster cluster, @TempDir Path folder) {
         runWithDisks(cluster, folder);
-        cluster.node(1).rpc().method("hangs", Codec.STRING, Codec.STRING).onRequest(request -> {});
-        cluster.node(0).rpc().method("hangs", Codec.STRING, Codec.STRING).request("node-1", "", Duration.ofSeconds(30));
-        cluster.runFor(Duration.ofMillis(100));
-        var slowLeave = cluster.node(1).leave();
-        cluster.runFor(Duration.ofMillis(500));
-        cluster.node(2).close();
-        cluster.runFor(Duration.ofSeconds(2));
-        assertThat(slowLeave).as("the request holds it up").isNotDone();
-        cluster.node(1).close();
+        for (int i = 3; i >= 0; i--) {
+            cluster.runFor(Duration.ofSeconds(55));
+            cluster.node(i).close();
+        }
 
-        cluster.partition(1);
-        cluster.start(1);
-        cluster.runFor(Duration.ofMinutes(1));
+        cluster.start(0);
+        cluster.runFor(Duration.ofMinutes(2));
 
-        assertThatThrownBy(() -> read(cluster, 1)).hasMessageContaining("grapevine force-leave node-0 node-2");
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("grapevine force-leave node-1 node-2 node-3");
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
