@@ -11,6 +11,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -28,6 +29,9 @@ class ConsulOutageDrillIT {
     private static final String ONE_OF_THREE = "server = true, bootstrap_expect = 3";
     private static final String ONLY_SERVER = "server = true, bootstrap = true";
     private static final String OPEN_API = "client_addr = \"0.0.0.0\"";
+    private static final String ACLS =
+            "primary_datacenter = \"dc1\", acl { enabled = true, default_policy = \"deny\" }";
+    private static final String NODE_READ = "node_prefix \"\" { policy = \"read\" }";
 
     private static final String IGNORE = "--ignore=tcp,http"; // one is slow, and most APIs here are on loopback
 
@@ -168,20 +172,35 @@ class ConsulOutageDrillIT {
 
     @Test
     void anAgentHasAnUnknownAclToken() throws Exception {
-        String acls = "primary_datacenter = \"dc1\", acl { enabled = true, default_policy = \"deny\" }";
-        cluster.start(1, ONLY_SERVER, acls, "acl { tokens { master = \"secret\" } }");
+        cluster.start(1, ONLY_SERVER, ACLS, "acl { tokens { master = \"secret\" } }");
         awaitHealthy();
         assertThat(health(1, "--probe-writes")).contains("is unknown", "key:write");
-        cluster.start(2, acls, "acl { tokens { agent = \"secret\" } }");
+        cluster.start(2, ACLS, "acl { tokens { agent = \"secret\" } }");
         cluster.agent(2).awaitOutput("Synced node info");
         assertThat(health(1)).contains("is unknown", "node:read");
         ProcessBuilder withToken =
                 Distribution.process("inspect", "serf", contact(), "--once", "--probe-writes", IGNORE);
         withToken.environment().put("CONSUL_HTTP_TOKEN", "secret");
         ChildProcess.run(0, withToken);
-        cluster.start(3, acls, OPEN_API, "acl { tokens { default = \"deleted\" } }");
+        cluster.start(3, ACLS, OPEN_API, "acl { tokens { default = \"deleted\" } }");
         cluster.awaitServing(3, false);
         assertThat(health(1)).contains("is down", "ACL not found");
+    }
+
+    @Test
+    void anAgentThatServesReadsCannotRegister() throws Exception {
+        cluster.start(1, ONLY_SERVER, ACLS, "acl { tokens { master = \"secret\" } }");
+        String token = createToken(NODE_READ);
+        cluster.start(2, ACLS, OPEN_API, "acl { tokens { agent = \"secret\" } }");
+        cluster.agent(2).awaitOutput("Synced node info");
+        healthWith(token, 0);
+
+        String service = "services { name = \"web\", token = \"secret\" }";
+        cluster.start(3, ACLS, OPEN_API, service, "acl { tokens { agent = \"deleted\" } }");
+        cluster.agent(3).awaitOutput("failed to sync remote state");
+        cluster.awaitServing(3, true);
+        assertThat(cluster.run(1, "catalog", "services", "-token=secret")).doesNotContain("web");
+        assertThat(healthWith(token, 1)).contains("is degraded", "no registration by n3:");
     }
 
     @Test
@@ -205,6 +224,23 @@ class ConsulOutageDrillIT {
         for (int host = 1; host <= 3; host++)
             cluster.reject(host, "ip saddr " + cluster.network.address(client) + " tcp dport 8300");
         cluster.awaitServing(client, false);
+    }
+
+    /** Returns the secret of a new ACL token with these rules. */
+    private String createToken(String rules) throws Exception {
+        String id = UUID.randomUUID().toString();
+        // The servers start in the legacy ACL mode, which has no policies.
+        within(LIMIT)
+                .until(() -> cluster.succeeds(
+                        1, "acl", "policy", "create", "-token=secret", "-name=" + id, "-rules=" + rules));
+        cluster.run(1, "acl", "token", "create", "-token=secret", "-policy-name=" + id, "-secret=" + id);
+        return id;
+    }
+
+    private String healthWith(String token, int expectedCode) throws Exception {
+        ProcessBuilder inspector = Distribution.process("inspect", "serf", contact(), "--once", IGNORE);
+        inspector.environment().put("CONSUL_HTTP_TOKEN", token);
+        return ChildProcess.run(expectedCode, inspector);
     }
 
     private void awaitHealthy() {

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Tests whether Consul's agents reach the servers. The proof is a read through an agent's HTTP API. By default that
- * listens only on loopback; then the evidence is what the agent has written to the catalog.
+ * Tests whether Consul's agents reach the servers. The evidence is what an agent has written to the catalog, and a
+ * read through its HTTP API, unless that listens only on loopback, as it does by default.
  */
 final class ConsulAgents {
 
@@ -114,10 +114,9 @@ final class ConsulAgents {
                 (names, error) -> condition.down("a read through the HTTP API of " + names + " fails: " + error));
         clients.keySet().removeAll(reads.errors().keySet());
         reads.byName().forEach((name, isServed) -> {
-            if (isServed) {
-                clients.remove(name);
-                condition.verified("every HTTP API within reach serves a consistent read");
-            } else if (givenApis.containsKey(name)) condition.notObserved("no HTTP API of Consul responds at " + name);
+            // A read does not use the agent token, so the catalog must still show that the agent can write.
+            if (isServed) condition.verified("every HTTP API within reach serves a consistent read");
+            else if (givenApis.containsKey(name)) condition.notObserved("no HTTP API of Consul responds at " + name);
         });
 
         Map<NodeCoordinate, Long> previous = firstSeenNanos;
