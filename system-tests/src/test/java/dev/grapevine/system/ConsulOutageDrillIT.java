@@ -204,6 +204,40 @@ class ConsulOutageDrillIT {
     }
 
     @Test
+    void serversHaveJoinedButDoNotVoteYet() throws Exception {
+        cluster.start(1, ONLY_SERVER);
+        setStabilizationTime("1h");
+        for (int host = 2; host <= 3; host++) cluster.start(host, "server = true");
+        for (int host = 2; host <= 3; host++) awaitNonVoter(host);
+        assertThat(health(1)).contains("is degraded", "no vote to n2, n3");
+        setStabilizationTime("1s");
+        awaitHealthy();
+    }
+
+    @Test
+    void aReadReplicaIsNoFaultAndReplacesNoVoter() throws Exception {
+        cluster.startServers("");
+        setStabilizationTime("1h"); // only Consul Enterprise keeps such a server from being promoted
+        cluster.start(4, "server = true, non_voting_server = true");
+        awaitNonVoter(4);
+        health(0);
+        within(LIMIT).untilAsserted(() -> healthOf(cluster.network.address(1) + ":8302", 0, IGNORE));
+        cluster.run(3, "leave");
+        cluster.awaitServing(1, true);
+        assertThat(health(1)).contains("is degraded", "survives no further failure");
+    }
+
+    @Test
+    void aclsHideWhichServersVote() throws Exception {
+        for (int host = 1; host <= 3; host++)
+            cluster.start(host, ONE_OF_THREE, ACLS, "acl { tokens { master = \"secret\" } }");
+        for (int host = 1; host <= 3; host++) cluster.awaitServing(host, true);
+        String documented = createToken(NODE_READ + " operator = \"read\"");
+        healthWith(documented, 0);
+        assertThat(healthWith(createToken(NODE_READ), 1)).contains("is unknown", "operator:read");
+    }
+
+    @Test
     void aBusyClusterIsHealthyInBothPools() throws Exception {
         cluster.startServers("");
         cluster.start(4);
@@ -224,6 +258,18 @@ class ConsulOutageDrillIT {
         for (int host = 1; host <= 3; host++)
             cluster.reject(host, "ip saddr " + cluster.network.address(client) + " tcp dport 8300");
         cluster.awaitServing(client, false);
+    }
+
+    private void setStabilizationTime(String time) throws Exception {
+        cluster.awaitServing(1, true);
+        cluster.run(1, "operator", "autopilot", "set-config", "-server-stabilization-time=" + time);
+    }
+
+    private void awaitNonVoter(int host) {
+        within(LIMIT)
+                .untilAsserted(() -> assertThat(cluster.run(1, "operator", "raft", "list-peers"))
+                        .containsPattern("(?m)^n" + host + " .* false "));
+        cluster.awaitServing(host, true);
     }
 
     /** Returns the secret of a new ACL token with these rules. */

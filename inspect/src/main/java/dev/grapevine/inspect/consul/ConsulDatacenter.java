@@ -4,16 +4,19 @@ import dev.grapevine.inspect.consul.ConsulRpc.Server;
 import dev.grapevine.inspect.serf.SerfState;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * What gossip says about the servers of a Consul datacenter.
  *
  * @param servers those that have neither failed nor left, by name
+ * @param readReplicas the node IDs of those that are configured not to vote
  * @param failed how many have failed
  * @param expected their {@code bootstrap_expect}, or 0
  */
-record ConsulDatacenter(String name, Map<String, Server> servers, int failed, int expected) {
+record ConsulDatacenter(String name, Map<String, Server> servers, Set<String> readReplicas, int failed, int expected) {
     private static final int MAX_PORT = 65_535;
 
     /** Returns the datacenters of the members that have not left, by name. */
@@ -29,6 +32,7 @@ record ConsulDatacenter(String name, Map<String, Server> servers, int failed, in
 
     private static ConsulDatacenter named(String name, Map<String, SerfState.Member> members) {
         Map<String, Server> servers = new TreeMap<>();
+        Set<String> readReplicas = new TreeSet<>();
         int failed = 0;
         int failedWithoutTags = 0;
         int expected = 0;
@@ -44,12 +48,15 @@ record ConsulDatacenter(String name, Map<String, Server> servers, int failed, in
                 InetSocketAddress address =
                         new InetSocketAddress(gossip.getAddress(), Math.min(number(tags, "port"), MAX_PORT));
                 servers.put(entry.getKey(), new Server(address, name, tags.containsKey("use_tls")));
+                if (tags.containsKey("nonvoter") || tags.containsKey("read_replica"))
+                    readReplicas.add(tags.getOrDefault("id", ""));
             }
         }
         // Failed servers lose their tags, but the others say how many there were at the bootstrap.
         return new ConsulDatacenter(
                 name,
                 servers,
+                readReplicas,
                 Math.clamp((long) expected - servers.size(), failed, failed + failedWithoutTags),
                 expected);
     }

@@ -4,6 +4,7 @@ import static dev.grapevine.inspect.MemberNames.abbreviate;
 
 import dev.grapevine.inspect.Condition;
 import dev.grapevine.inspect.Responses;
+import dev.grapevine.inspect.consul.ConsulRpc.RaftPeer;
 import dev.grapevine.inspect.consul.ConsulRpc.RaftStats;
 import dev.grapevine.inspect.consul.ConsulRpc.Server;
 import dev.grapevine.inspect.serf.SerfState;
@@ -134,14 +135,41 @@ final class ConsulHealth {
         try {
             int peers = rpc.peers(leader).size();
             int alive = datacenter.servers().size();
+            // A lone leader is a voter, which spares it the ACL permission.
+            int voters = peers == 1 ? 1 : peers - checkNonVoters(datacenter, leader, condition);
             if (peers != alive)
                 condition.degraded("the number of Raft peers is " + peers + ", and that of live servers " + alive
                         + ": see `consul operator raft list-peers`");
-            else if (peers < Math.min(datacenter.expected(), MIN_REDUNDANT_PEERS))
-                condition.degraded("Raft is down to " + peers + " of the " + datacenter.expected()
+            else if (voters < Math.min(datacenter.expected(), MIN_REDUNDANT_PEERS))
+                condition.degraded("Raft is down to " + voters + " of the " + datacenter.expected()
                         + " servers of bootstrap_expect, and survives no further failure");
         } catch (IOException e) {
             condition.notObserved("cannot list the Raft peers: " + e.getMessage());
+        }
+    }
+
+    /** Returns how many peers are known not to vote. A server that joins is one until autopilot promotes it. */
+    private int checkNonVoters(ConsulDatacenter datacenter, Server leader, Condition.Builder condition) {
+        try {
+            List<RaftPeer> nonVoters = rpc.raftConfiguration(leader).stream()
+                    .filter(peer -> !peer.voter())
+                    .toList();
+            List<String> unpromoted = nonVoters.stream()
+                    .filter(peer -> !datacenter.readReplicas().contains(peer.id()))
+                    .map(RaftPeer::node)
+                    .sorted()
+                    .toList();
+            if (unpromoted.isEmpty()) condition.verified("every server votes, unless it is configured not to");
+            else
+                condition.degraded("Raft gives no vote to " + abbreviate(unpromoted)
+                        + " yet: wait for autopilot, or see `consul operator autopilot get-config`");
+            return nonVoters.size();
+        } catch (IOException e) {
+            condition.notObserved(
+                    ConsulRpc.isDenied(e)
+                            ? "ACLs hide which servers vote: " + rpc.adviceFor(leader, "operator:read")
+                            : "cannot list the Raft voters: " + e.getMessage());
+            return 0;
         }
     }
 

@@ -55,6 +55,9 @@ final class ConsulRpc {
         }
     }
 
+    /** A server in the Raft configuration. */
+    record RaftPeer(String id, String node, boolean voter) {}
+
     /** A node in the catalog. The leader adds every member; only the node's own agent adds tagged addresses. */
     record Node(String node, String id, @Nullable Map<String, String> taggedAddresses) {
         boolean isRegisteredBy(String agentId) {
@@ -65,6 +68,8 @@ final class ConsulRpc {
     record NodeCoordinate(String node, Position coord) {}
 
     record Position(@Nullable List<Double> vec, double adjustment) {}
+
+    private record RaftConfiguration(List<RaftPeer> servers) {}
 
     private record Nodes(List<Node> nodes) {}
 
@@ -86,13 +91,23 @@ final class ConsulRpc {
         return call(server, "Status.RaftStats", Map.of(), in -> RecordCodec.read(RaftStats.class, in));
     }
 
-    /** Returns the addresses in the server's Raft configuration. */
+    /** Returns the addresses in the server's Raft configuration, also those of non-voters. It needs no token. */
     List<String> peers(Server server) throws IOException {
         return call(
                 server,
                 "Status.Peers",
                 Map.of(),
                 in -> Stream.generate(in::string).limit(Math.max(0, in.list())).toList());
+    }
+
+    /** Needs {@code operator:read}, as does every call that tells voters from non-voters. */
+    List<RaftPeer> raftConfiguration(Server server) throws IOException {
+        return call(
+                        server,
+                        "Operator.RaftGetConfiguration",
+                        authorized(server),
+                        in -> RecordCodec.read(RaftConfiguration.class, in))
+                .servers();
     }
 
     /** Succeeds only if a quorum confirms the leader. It needs no token, since ACLs only filter the result. */
