@@ -53,6 +53,15 @@ record RedisProbe(
         }
     }
 
+    boolean isGetDenied() {
+        return read != null && read.kind() == Kind.DENIED;
+    }
+
+    /** Returns false if {@code MULTI} was denied, since no {@code SET} is sent then. */
+    boolean isSetDenied() {
+        return write != null && write.kind() == Kind.DENIED && !write.reason().contains("'multi'");
+    }
+
     private static RedisProbe failed(RedisClient.Endpoint server, RedisFailure failure) {
         return new RedisProbe(server.address(), failure, false, failure, failure, true);
     }

@@ -2,9 +2,11 @@ package dev.grapevine.inspect.redis;
 
 import dev.grapevine.inspect.Condition;
 import dev.grapevine.inspect.redis.RedisFailure.Kind;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Checks that clients can connect to every master and read from it. */
 record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builder reads) {
@@ -12,6 +14,9 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
     private static final List<String> REFUSALS = List.of("BUSY", "CLUSTERDOWN", "LOADING");
     private static final List<String> DISCONNECTIONS = List.of(
             "evicted_clients", "client_output_buffer_limit_disconnections", "client_query_buffer_limit_disconnections");
+    /** Commands that inspectors and client libraries try, and do without if they are denied. */
+    private static final List<String> OPTIONAL_COMMANDS =
+            List.of("acl", "client", "cluster", "command", "config", "info", "multi", "discard", "pfcount");
 
     /** Checks all masters, given the probes of each by its id. */
     void check(Map<String, List<RedisProbe>> probes) {
@@ -29,6 +34,7 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
                 for (RedisProbe probe : probes.getOrDefault(master.id(), List.of()))
                     checkProbe(master, probe, isAmongClients);
                 checkOtherClients(master);
+                checkDenials(master, probes.getOrDefault(master.id(), List.of()));
                 checkSlowCommands(master);
             }
         }
@@ -85,6 +91,29 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
         for (String counter : DISCONNECTIONS)
             if (now.hasRisen(counter, before))
                 reads.down(master.name() + " has just disconnected clients (" + counter + " rises)");
+    }
+
+    /** Finds clients that lack a password or a permission. The counters include what inspectors are denied. */
+    private void checkDenials(RedisNodeLine master, List<RedisProbe> probes) {
+        List<String> harmless = new ArrayList<>(OPTIONAL_COMMANDS);
+        if (probes.stream().anyMatch(RedisProbe::isGetDenied)) harmless.add("get");
+        if (probes.stream().anyMatch(RedisProbe::isSetDenied)) harmless.add("set");
+        if (hasRefused(master, "NOPERM", harmless))
+            reads.degraded(master.name() + " has just denied commands to a user (NOPERM): see ACL LOG");
+        if (hasRefused(master, "NOAUTH", List.of("ping"))) // liveness probes often have no password
+        reads.degraded(master.name() + " has just refused clients without a password (NOAUTH)");
+    }
+
+    /** Returns whether an error was sent more often than the rejections of the harmless commands can explain. */
+    private boolean hasRefused(RedisNodeLine master, String error, List<String> harmless) {
+        RedisReply now = cluster.replyOf(master);
+        RedisReply before = earlier.replyOf(master);
+        String statistics = COMMAND + "(" + String.join("|", harmless) + ")(\\|.*)?"; // with their subcommands
+        long explained = now.info().keySet().stream()
+                .filter(Pattern.compile(statistics).asMatchPredicate())
+                .mapToLong(field -> now.number(field, "rejected_calls") - before.number(field, "rejected_calls"))
+                .sum();
+        return now.increaseOf("errorstat_" + error, before) > Math.max(0, explained);
     }
 
     /** A server runs one command at a time, but a probe may slip in between two slow ones. */

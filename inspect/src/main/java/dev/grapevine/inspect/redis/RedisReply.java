@@ -53,7 +53,12 @@ record RedisReply(
 
     /** Returns whether a counter is higher than in an earlier reply of the same process. */
     boolean hasRisen(String counter, RedisReply earlier) {
-        return field("run_id").equals(earlier.field("run_id")) && number(counter) > earlier.number(counter);
+        return increaseOf(counter, earlier) > 0;
+    }
+
+    /** Returns by how much a number is higher than in an earlier reply; 0 if that is from another process. */
+    long increaseOf(String name, RedisReply earlier) {
+        return field("run_id").equals(earlier.field("run_id")) ? number(name) - earlier.number(name) : 0;
     }
 
     /** Returns whether both {@code INFO} and {@code CLUSTER INFO} were read. */

@@ -455,4 +455,47 @@ class RedisHealthIT {
         repeat(login);
         assertHealth(ADMIN, Status.DEGRADED, "WRONGPASS");
     }
+
+    @Test
+    void theApplicationMayNoLongerWrite() throws Exception {
+        for (Jedis server : all) server.aclSetUser("shop", "on", ">secret", "~*", "+@all", "-@write");
+        try (Jedis shop = new Jedis(addressOf(master))) {
+            shop.auth("shop", "secret");
+            repeat(() -> assertThatThrownBy(() -> shop.set(KEY, "1")).hasMessageStartingWith("NOPERM"));
+            for (RedisClient user : List.of(ADMIN, READER, MONITOR)) assertHealth(user, Status.DEGRADED, "NOPERM");
+        }
+    }
+
+    @Test
+    void aPasswordWasSetBeforeItsClientsHadOne() throws Exception {
+        for (Jedis server : all) server.configSet("requirepass", "secret");
+        repeat(() -> assertThat(write("1")).isNotEqualTo("OK"));
+        await(() -> all.get(2).info("errorstats").contains("NOAUTH"));
+        assertHealth(new RedisClient(null, "secret", null), Status.DEGRADED, "NOAUTH");
+    }
+
+    @Test
+    void refusalsOfInspectorsAndLivenessProbesAreNoFault() throws Exception {
+        for (Jedis server : all) {
+            server.aclSetUser("viewer", "on", ">secret", "~*", "+@all", "-@write");
+            server.configSet("requirepass", "secret");
+        }
+        try (Jedis anonymous = new Jedis(addressOf(master))) {
+            repeat(() -> assertThatThrownBy(anonymous::ping).hasMessageStartingWith("NOAUTH"));
+            repeat(() -> assertThatThrownBy(() -> other.get(KEY)).hasMessageStartingWith("MOVED"));
+            for (RedisClient user : List.of(READER, MONITOR, new RedisClient("viewer", "secret", null))) {
+                RedisInspector watching =
+                        new RedisInspector(user, new RedisClient.Endpoint(addressOf(master), List.of()));
+                for (int poll = 0; poll < 2; poll++) { // the second sees the refusals of the first
+                    assertThat(watching.snapshot().health().conditions())
+                            .filteredOn(condition -> condition.name().equals("reads"))
+                            .singleElement()
+                            .satisfies(reads -> assertThat(reads.status())
+                                    .as(reads.evidence())
+                                    .isEqualTo(Status.HEALTHY));
+                }
+            }
+            assertThat(loads).noneMatch(Future::isDone);
+        }
+    }
 }
