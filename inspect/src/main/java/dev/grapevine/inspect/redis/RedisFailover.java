@@ -24,12 +24,13 @@ final class RedisFailover {
             if (cluster.replicasOf(master).isEmpty()) alone.add(master);
             else if (cluster.masters().size() < MIN_MASTERS)
                 failover.degraded("no replica can be elected, which takes at least " + MIN_MASTERS + " masters");
-            else checkShard(cluster, master, failover);
+            else checkShard(cluster, master, failover, notes);
         if (alone.size() == cluster.masters().size()) failover.verified("no master has a replica");
         if (!alone.isEmpty()) notes.add("No replica is set up to take over from " + RedisTopology.names(alone) + ".");
     }
 
-    private static void checkShard(RedisTopology cluster, RedisNodeLine master, Condition.Builder failover) {
+    private static void checkShard(
+            RedisTopology cluster, RedisNodeLine master, Condition.Builder failover, Collection<String> notes) {
         List<String> obstacles = new ArrayList<>();
         List<RedisNodeLine> candidates = new ArrayList<>();
         for (RedisNodeLine replica : cluster.replicasOf(master)) {
@@ -40,6 +41,12 @@ final class RedisFailover {
         for (RedisNodeLine replica : candidates) // any of them may win
         if (RedisWrites.isOutOfMemory(cluster.replyOf(replica)))
                 failover.degraded(replica.name() + " is above its maxmemory, and would refuse writes as a master");
+        // Only a note: whoever sets it prefers refusing writes to losing them.
+        int remaining = cluster.replicasOf(master).size() - 1;
+        for (RedisNodeLine replica : candidates)
+            if (RedisWrites.requiredReplicas(cluster.replyOf(replica)) > remaining)
+                notes.add("After a failover, " + replica.name() + " would refuse writes (min-replicas-to-write) until "
+                        + master.name() + " returns or another replica joins it.");
         if (candidates.isEmpty())
             failover.degraded("no replica can replace " + master.name() + " (" + String.join("; ", obstacles) + ")");
         else if (candidates.stream()

@@ -57,7 +57,7 @@ record RedisWrites(RedisTopology cluster, RedisTopology earlier, Condition.Build
         if (isOutOfMemory(reply)) writes.down(master + " refuses writes (OOM)");
 
         if (!reply.field("min_slaves_good_slaves").isEmpty()) {
-            if (reply.number("min_slaves_good_slaves") < Math.max(1, reply.number("min-replicas-to-write")))
+            if (reply.number("min_slaves_good_slaves") < requiredReplicas(reply))
                 writes.down(master + " refuses writes (NOREPLICAS)");
             else if (reply.field("min-replicas-to-write").isEmpty() && !hasWritten)
                 writes.notObserved("min-replicas-to-write is set, but this user may not read it: grant +config|get");
@@ -95,6 +95,11 @@ record RedisWrites(RedisTopology cluster, RedisTopology earlier, Condition.Build
         if (isFull || isStillTight)
             writes.degraded(master + " has " + Math.max(0, free) / 1000 + " kB left below maxmemory and "
                     + (evictable == 0 ? "nothing" : "little") + " to evict, so larger writes fail with OOM");
+    }
+
+    /** Returns {@code min-replicas-to-write}, or its lower bound if this user may not read it. */
+    static long requiredReplicas(RedisReply reply) {
+        return reply.field("min_slaves_good_slaves").isEmpty() ? 0 : Math.max(1, reply.number("min-replicas-to-write"));
     }
 
     static boolean isOutOfMemory(RedisReply reply) {

@@ -107,6 +107,23 @@ class RedisFailoverHealthIT {
     }
 
     @Test
+    void aSuccessorWithTooFewReplicasGetsANote() throws Exception {
+        start(servers, 3);
+        for (Jedis server : List.of(master, replica)) server.configSet("min-replicas-to-write", "1");
+        assertThat(output(master))
+                .startsWith("Redis cluster is healthy")
+                .contains("After a failover, " + addressOf(replica) + " would refuse writes");
+
+        Jedis second = servers.replicate(master);
+        await(() -> output(master).contains("all 5 servers report"));
+        assertThat(output(master)).doesNotContain("would refuse writes");
+
+        servers.kill(master, second);
+        await(() -> isMaster(replica) && replica.clusterInfo().contains("cluster_state:ok"));
+        assertThatThrownBy(() -> replica.set(KEY, "2")).hasMessageStartingWith("NOREPLICAS");
+    }
+
+    @Test
     void aReplicaWithOtherAclsWouldRefuseClients() throws Exception {
         start(servers, 3);
         for (Jedis server : all.subList(0, 3)) server.aclSetUser("shop", "on", ">one", ">two", "~*", "+@all");
