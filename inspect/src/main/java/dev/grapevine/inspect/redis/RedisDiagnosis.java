@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Decides from the servers' replies whether a Redis cluster works, and explains what is wrong. */
 final class RedisDiagnosis {
@@ -47,6 +46,13 @@ final class RedisDiagnosis {
             Map<String, List<RedisProbe>> probes,
             List<String> duplicates) {
         this.cluster = cluster;
+        if (isReset()) {
+            String server = names(cluster.servers());
+            for (Condition.Builder condition : conditions())
+                condition.notObserved(
+                        server + " has no slots and knows no other server, as after its removal: ask another one");
+            return;
+        }
         checkCoverage(earlier);
         new RedisReads(cluster, earlier, reads).check(probes);
         new RedisWrites(cluster, earlier, writes).check(probes);
@@ -76,12 +82,22 @@ final class RedisDiagnosis {
             condition.notObserved("no server has described the cluster: ask another one");
     }
 
+    /** {@code del-node} resets a server, which keeps the current epoch. That of a server that was never set up is 0. */
+    private boolean isReset() {
+        List<RedisNodeLine> servers = cluster.servers();
+        return servers.size() == 1
+                && cluster.masters().isEmpty()
+                && cluster.replyOf(servers.getFirst()).number("cluster_current_epoch") > 0;
+    }
+
+    private List<Condition.Builder> conditions() {
+        return List.of(coverage, reads, writes, routing, members, replication, failover, acls, persistence);
+    }
+
     ClusterHealth health() {
         int servers = cluster.servers().size();
         return ClusterHealth.of(
-                Stream.of(coverage, reads, writes, routing, members, replication, failover, acls, persistence)
-                        .map(Condition.Builder::build)
-                        .toList(),
+                conditions().stream().map(Condition.Builder::build).toList(),
                 "all " + Slots.COUNT + " slots are served, and "
                         + (servers == 1 ? "the only server reports" : "all " + servers + " servers report")
                         + " cluster_state:ok");

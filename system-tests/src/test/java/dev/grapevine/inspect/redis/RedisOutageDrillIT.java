@@ -210,6 +210,10 @@ class RedisOutageDrillIT {
         RedisServers.cli("--cluster", "del-node", addressOf(master).toString(), replica.clusterMyId());
         within(Duration.ofSeconds(30))
                 .until(inspector::snapshot, view -> view.health().summary().contains("all 3 servers report"));
+        assertThat(inspect(addressOf(replica).toString()).text())
+                .startsWith("Redis cluster health is unknown")
+                .contains("ask another")
+                .doesNotContain("no owner");
     }
 
     @Test
