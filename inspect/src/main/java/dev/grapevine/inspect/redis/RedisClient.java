@@ -126,21 +126,21 @@ public final class RedisClient {
         return fields;
     }
 
-    /** Returns the masters' addresses as clients get them, which may be host names. */
+    /** Returns the servers' addresses as clients get them, which may be host names. */
     private static Map<String, HostAndPort> routes(Jedis jedis) {
         Map<String, HostAndPort> routes = new HashMap<>();
         try {
             if (jedis.sendCommand(Protocol.Command.CLUSTER, "SLOTS") instanceof List<?> ranges)
                 for (Object item : ranges)
-                    if (item instanceof List<?> range
-                            && range.size() > 2
-                            && range.get(2) instanceof List<?> master
-                            && master.size() > 2
-                            && master.get(0) instanceof byte[] host
-                            && host.length > 0
-                            && master.get(1) instanceof Long port
-                            && master.get(2) instanceof byte[] id)
-                        routes.put(new String(id, UTF_8), address(new String(host, UTF_8), port.intValue()));
+                    if (item instanceof List<?> range)
+                        for (Object entry : range) // the first and last slot, the master, and its replicas
+                        if (entry instanceof List<?> server
+                                    && server.size() > 2
+                                    && server.get(0) instanceof byte[] host
+                                    && host.length > 0
+                                    && server.get(1) instanceof Long port
+                                    && server.get(2) instanceof byte[] id)
+                                routes.put(new String(id, UTF_8), address(new String(host, UTF_8), port.intValue()));
         } catch (JedisDataException e) {
             // The addresses of CLUSTER NODES are probed instead.
         }

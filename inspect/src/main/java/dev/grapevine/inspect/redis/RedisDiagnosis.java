@@ -38,12 +38,14 @@ final class RedisDiagnosis {
      *
      * @param earlier the same cluster at least a second before
      * @param probes those of each responding master, by its id
+     * @param unreached why a replica cannot be reached at its announced address, by its id
      * @param duplicates a description of each node id that several processes use
      */
     RedisDiagnosis(
             RedisTopology cluster,
             RedisTopology earlier,
             Map<String, List<RedisProbe>> probes,
+            Map<String, RedisFailure> unreached,
             List<String> duplicates) {
         this.cluster = cluster;
         if (isReset()) {
@@ -61,6 +63,7 @@ final class RedisDiagnosis {
         checkLinks();
         new RedisReplication(cluster, earlier, replication).check();
         RedisFailover.check(cluster, failover, notes);
+        RedisFailover.checkRoutes(cluster, unreached, RedisReads.isAmongClients(probes), failover);
         new RedisAcls(cluster, acls).check();
         checkPersistence();
         noteEqualEpochs();

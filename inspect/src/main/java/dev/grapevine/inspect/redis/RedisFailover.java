@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 
 /** Tells whether a replica can replace a lost master, by the rules of the Redis Cluster specification. */
 final class RedisFailover {
@@ -53,6 +54,22 @@ final class RedisFailover {
                 .anyMatch(replica -> isLinked(cluster, replica) && reachesMajority(cluster, replica)))
             failover.verified("a replica of each is connected, may fail over, and reaches the voters");
         else failover.notObserved("no replica of " + master.name() + " is known to reach both it and the voters");
+    }
+
+    /** Checks that clients could follow a failover, given the replicas that fail at their announced address. */
+    static void checkRoutes(
+            RedisTopology cluster,
+            Map<String, RedisFailure> unreached,
+            boolean isAmongClients,
+            Condition.Builder failover) {
+        for (RedisNodeLine replica : cluster.responding()) {
+            RedisFailure failure = unreached.get(replica.id());
+            if (failure == null || !obstacle(cluster, replica).isEmpty()) continue;
+            String clause = "the replica " + failure.describe(replica.name(), "requests");
+            if (failure.kind() == RedisFailure.Kind.WRONG_ADDRESS && isAmongClients)
+                failover.degraded(clause + ", so clients could not follow a failover to it");
+            else failover.notObserved(clause);
+        }
     }
 
     /** Returns why a replica would not stand for election, as a relative clause; empty if nothing shows that. */

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -23,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
 
 /**
  * Inspects a Redis or Valkey cluster without changing its data. After the first contact it asks every server that it has
@@ -81,7 +83,9 @@ public final class RedisInspector implements SnapshotSource {
             Poll poll = new Poll();
             RedisTopology cluster = poll.run();
             samples.add(new Sample(cluster, System.nanoTime()));
-            return toSnapshot(cluster, new RedisDiagnosis(cluster, earlier, probe(cluster), poll.duplicates));
+            return toSnapshot(
+                    cluster,
+                    new RedisDiagnosis(cluster, earlier, probe(cluster), probeReplicas(cluster), poll.duplicates));
         } catch (TurnedAwayException e) {
             RedisDiagnosis diagnosis = new RedisDiagnosis(e.server, e.failure, e.isEverywhere);
             List<MemberInfo> members = (known.isEmpty()
@@ -119,6 +123,26 @@ public final class RedisInspector implements SnapshotSource {
         return cluster.routesTo(master).stream()
                 .map(address -> RedisProbe.run(client, client.endpoint(address, master, contact), master))
                 .toList();
+    }
+
+    /** Connects to each responding replica wherever clients would be sent to it, and returns the failures by its id. */
+    private Map<String, RedisFailure> probeReplicas(RedisTopology cluster) {
+        Map<String, RedisFailure> failures = new ConcurrentHashMap<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (RedisNodeLine node : cluster.responding())
+                for (HostAndPort address : cluster.routesTo(node))
+                    if (node.is("slave") && !address.toString().equals(node.name())) // the poll has tried that one
+                    threads.execute(() -> {
+                        try {
+                            client.call(client.endpoint(address, node, contact), Jedis::isConnected);
+                        } catch (RedisFailure e) {
+                            failures.put(
+                                    node.id(),
+                                    new RedisFailure(e.kind(), "announced as " + address + ": " + e.reason()));
+                        }
+                    });
+        }
+        return failures;
     }
 
     private InspectionSnapshot toSnapshot(RedisTopology cluster, RedisDiagnosis diagnosis) {

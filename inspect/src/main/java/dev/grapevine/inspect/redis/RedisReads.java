@@ -21,10 +21,7 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
     /** Checks all masters, given the probes of each by its id. */
     void check(Map<String, List<RedisProbe>> probes) {
         checkClusterState();
-        // If no announced address works, this host may just be outside the clients' network.
-        boolean isAmongClients = probes.values().stream()
-                .flatMap(List::stream)
-                .anyMatch(probe -> probe.read() == null || probe.read().isErrorReply());
+        boolean isAmongClients = isAmongClients(probes);
         for (RedisNodeLine master : cluster.masters()) {
             if (cluster.isLoading(master)) reads.down(master.name() + " is loading its data");
             else if (cluster.isLost(master) && !cluster.isRunning(master))
@@ -38,6 +35,13 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
                 checkSlowCommands(master);
             }
         }
+    }
+
+    /** If no announced address works, this host may just be outside the clients' network. */
+    static boolean isAmongClients(Map<String, List<RedisProbe>> probes) {
+        return probes.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(probe -> probe.read() == null || probe.read().isErrorReply());
     }
 
     private void checkClusterState() {

@@ -11,7 +11,7 @@ import redis.clients.jedis.HostAndPort;
  * @param nodes its {@code CLUSTER NODES} by id, without unfinished handshakes
  * @param info the fields of {@code CLUSTER INFO} and {@code INFO}, and the settings that they make relevant, as far as the user may read them
  * @param denied why one of these two could not be read; empty if both could
- * @param routes where its {@code CLUSTER SLOTS} sends the clients of each master, by id; empty if the user may not ask
+ * @param routes where its {@code CLUSTER SLOTS} sends the clients of each server, by id; empty if the user may not ask
  * @param users a fingerprint of the rules and passwords of each enabled user, by name; null if the user may not ask
  */
 record RedisReply(

@@ -110,13 +110,13 @@ final class RedisTopology {
                 node.id(), new RedisFailure(RedisFailure.Kind.UNREACHABLE, "its address is unknown"));
     }
 
-    /** Returns every address to which some server sends a master's clients. */
-    List<HostAndPort> routesTo(RedisNodeLine master) {
+    /** Returns every address to which some server sends a node's clients. */
+    List<HostAndPort> routesTo(RedisNodeLine node) {
         List<HostAndPort> routes = replies.values().stream()
-                .flatMap(reply -> Stream.ofNullable(reply.routes().get(master.id())))
+                .flatMap(reply -> Stream.ofNullable(reply.routes().get(node.id())))
                 .distinct()
                 .toList();
-        return routes.isEmpty() ? List.of(new HostAndPort(master.host(), master.port())) : routes;
+        return routes.isEmpty() ? List.of(new HostAndPort(node.host(), node.port())) : routes;
     }
 
     boolean isLoading(RedisNodeLine node) {

@@ -124,6 +124,26 @@ class RedisFailoverHealthIT {
     }
 
     @Test
+    void clientsCouldNotReachAReplicaWhoseHostNameDoesNotResolve() throws Exception {
+        start(servers, 3);
+        for (Jedis server : all)
+            server.configSet(
+                    Map.of("cluster-announce-hostname", "localhost", "cluster-preferred-endpoint-type", "hostname"));
+        await(() -> all.stream()
+                .flatMap(server -> server.clusterNodes().lines())
+                .allMatch(line -> line.contains("localhost")));
+        assertThat(output(master)).startsWith("Redis cluster is healthy");
+
+        replica.configSet("cluster-announce-hostname", "redis.invalid");
+        assertThat(output(master)).startsWith("Redis cluster is degraded").contains("announced as redis.invalid");
+        assertThat(output(master, "--ignore=failover")).startsWith("Redis cluster is healthy");
+
+        replica.clusterFailover();
+        await(() -> isMaster(replica));
+        assertThat(output(master)).startsWith("Redis cluster is down").contains("announced as redis.invalid");
+    }
+
+    @Test
     void aReplicaWithOtherAclsWouldRefuseClients() throws Exception {
         start(servers, 3);
         for (Jedis server : all.subList(0, 3)) server.aclSetUser("shop", "on", ">one", ">two", "~*", "+@all");
