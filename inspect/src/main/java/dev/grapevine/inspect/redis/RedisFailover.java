@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /** Tells whether a replica can replace a lost master, by the rules of the Redis Cluster specification. */
 final class RedisFailover {
@@ -28,6 +29,31 @@ final class RedisFailover {
             else checkShard(cluster, master, failover, notes);
         if (alone.size() == cluster.masters().size()) failover.verified("no master has a replica");
         if (!alone.isEmpty()) notes.add("No replica is set up to take over from " + RedisTopology.names(alone) + ".");
+        noteSharedHosts(cluster, notes);
+    }
+
+    /** Names the hosts that are a single point of failure. Whoever runs all servers on one host knows that. */
+    private static void noteSharedHosts(RedisTopology cluster, Collection<String> notes) {
+        List<String> hosts = cluster.servers().stream()
+                .filter(server -> server.port() != 0) // otherwise its address is unknown
+                .map(RedisNodeLine::host)
+                .distinct()
+                .toList();
+        if (hosts.size() < 2) return;
+        for (String host : hosts) {
+            Predicate<RedisNodeLine> isThere =
+                    server -> server.port() != 0 && server.host().equals(host);
+            List<RedisNodeLine> masters =
+                    cluster.masters().stream().filter(isThere).toList();
+            String loss = "No failover can follow the loss of " + host + ", which has ";
+            if (!masters.isEmpty() && 2 * masters.size() >= cluster.masters().size())
+                notes.add(loss + masters.size() + " of " + cluster.masters().size() + " masters.");
+            for (RedisNodeLine master : masters) {
+                List<RedisNodeLine> replicas = cluster.replicasOf(master);
+                if (!replicas.isEmpty() && replicas.stream().allMatch(isThere))
+                    notes.add(loss + master.name() + " and all its replicas.");
+            }
+        }
     }
 
     private static void checkShard(

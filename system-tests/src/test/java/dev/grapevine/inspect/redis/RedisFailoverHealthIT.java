@@ -144,6 +144,32 @@ class RedisFailoverHealthIT {
     }
 
     @Test
+    void aHostThatIsASinglePointOfFailureGetsANote() throws Exception {
+        try (RedisServers hosts = new RedisServers("redis-server", "--bind", "127.0.0.1", "127.0.0.2", "127.0.0.3")) {
+            start(hosts, 3);
+            assertThat(output(master)).startsWith("Redis cluster is healthy").doesNotContain("loss of");
+
+            moveTo("127.0.0.2", all.get(1));
+            assertThat(output(master))
+                    .startsWith("Redis cluster is healthy")
+                    .contains("loss of 127.0.0.1, which has 2 of 3 masters")
+                    .contains("loss of 127.0.0.1, which has " + addressOf(master) + " and all its replicas");
+
+            moveTo("127.0.0.3", all.get(2));
+            moveTo("127.0.0.3", replica);
+            assertThat(output(master)).startsWith("Redis cluster is healthy").doesNotContain("loss of");
+        }
+    }
+
+    private void moveTo(String host, Jedis server) {
+        server.configSet("cluster-announce-ip", host);
+        String address = host + ":" + addressOf(server).getPort() + "@";
+        await(() -> all.stream()
+                .allMatch(each -> each.clusterNodes().contains(address)
+                        && !each.clusterNodes().contains("disconnected")));
+    }
+
+    @Test
     void aReplicaWithOtherAclsWouldRefuseClients() throws Exception {
         start(servers, 3);
         for (Jedis server : all.subList(0, 3)) server.aclSetUser("shop", "on", ">one", ">two", "~*", "+@all");
