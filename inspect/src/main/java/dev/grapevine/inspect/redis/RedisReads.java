@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builder reads) {
     private static final String COMMAND = "cmdstat_";
     private static final List<String> REFUSALS = List.of("BUSY", "CLUSTERDOWN", "LOADING");
-    private static final List<String> DISCONNECTIONS = List.of(
-            "evicted_clients", "client_output_buffer_limit_disconnections", "client_query_buffer_limit_disconnections");
+    private static final List<String> DISCONNECTIONS =
+            List.of("evicted_clients", RedisReplication.OVERFLOWS, "client_query_buffer_limit_disconnections");
     /** Commands that inspectors and client libraries try, and do without if they are denied. */
     private static final List<String> OPTIONAL_COMMANDS =
             List.of("acl", "client", "cluster", "command", "config", "info", "multi", "discard", "pfcount");
@@ -92,9 +92,11 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
             reads.down(master.name() + " has just rejected connections (maxclients or protected-mode)");
         if (now.hasRisen("errorstat_WRONGPASS", before))
             reads.degraded(master.name() + " has just refused a login (WRONGPASS): see ACL LOG");
-        for (String counter : DISCONNECTIONS)
-            if (now.hasRisen(counter, before))
+        for (String counter : DISCONNECTIONS) {
+            long replicas = counter.equals(RedisReplication.OVERFLOWS) ? RedisReplication.closedLinks(now, before) : 0;
+            if (now.increaseOf(counter, before) > replicas)
                 reads.down(master.name() + " has just disconnected clients (" + counter + " rises)");
+        }
     }
 
     /** Finds clients that lack a password or a permission. The counters include what inspectors are denied. */

@@ -5,6 +5,9 @@ import java.util.List;
 
 /** Checks that each replica has applied what its master had written by the earlier poll, however busy they are. */
 record RedisReplication(RedisTopology cluster, RedisTopology earlier, Condition.Builder replication) {
+    /** Counts replicas as well as clients. */
+    static final String OVERFLOWS = "client_output_buffer_limit_disconnections";
+
     private static final int MAX_SILENCE_SECONDS = 10; // the default of min-replicas-max-lag
 
     void check() {
@@ -13,6 +16,22 @@ record RedisReplication(RedisTopology cluster, RedisTopology earlier, Condition.
         if (replicas.isEmpty()) replication.verified("the cluster has no replicas");
         replicas.forEach(this::checkReplica);
         cluster.responding().forEach(this::checkAcks);
+        cluster.responding().forEach(this::checkOverflows);
+    }
+
+    /** Returns how many links to replicas a master has lost between two replies. Each link begins with a sync. */
+    static long closedLinks(RedisReply now, RedisReply before) {
+        long opened = now.increaseOf("sync_full", before) + now.increaseOf("sync_partial_ok", before);
+        return Math.max(0, opened - now.increaseOf("connected_slaves", before));
+    }
+
+    /** The replica may be back already, and the next burst of writes would disconnect it again. */
+    private void checkOverflows(RedisNodeLine master) {
+        RedisReply now = cluster.replyOf(master);
+        RedisReply before = earlier.replyOf(master);
+        if (now.hasRisen(OVERFLOWS, before) && closedLinks(now, before) > 0)
+            replication.degraded(
+                    master.name() + " has just disconnected a replica (inferred): see client-output-buffer-limit");
     }
 
     private void checkReplica(RedisNodeLine replica) {

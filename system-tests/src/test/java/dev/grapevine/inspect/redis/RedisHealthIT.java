@@ -388,6 +388,24 @@ class RedisHealthIT {
     }
 
     @Test
+    void aReplicaExceedsTheOutputBufferLimit() throws Exception {
+        String counter = "client_output_buffer_limit_disconnections";
+        assumeTrue(master.info().contains(counter), "Redis 7.0 only logs it");
+        replicate(master);
+        master.configSet(Map.of("repl-backlog-size", "1mb", "client-output-buffer-limit", "replica 1mb 0 0"));
+        RedisInspector watching = RedisServers.inspector(addressOf(master));
+        watching.snapshot();
+        assertThat(write(MEGABYTE.repeat(5))).isEqualTo("OK");
+        await(() -> number(master, counter) > 0);
+        assertThat(watching.snapshot().health().describe("Redis"))
+                .contains(" is degraded: ", "has just disconnected a replica");
+
+        master.configSet("client-output-buffer-limit", "normal 200kb 0 0");
+        assertThat(clientGets(client -> client.getrange(KEY, 0, -1))).contains("end of stream");
+        assertThat(watching.snapshot().health().describe("Redis")).contains(" is down: ", "disconnected clients");
+    }
+
+    @Test
     void clientsAreEvicted() throws Exception {
         master.configSet("maxmemory-clients", "1mb");
         assertThat(write(MEGABYTE.repeat(3))).contains("JedisConnectionException");
