@@ -133,8 +133,9 @@ public final class RedisClient {
             if (jedis.sendCommand(Protocol.Command.CLUSTER, "SLOTS") instanceof List<?> ranges)
                 for (Object item : ranges)
                     if (item instanceof List<?> range)
-                        for (Object entry : range) // the first and last slot, the master, and its replicas
-                        if (entry instanceof List<?> server
+                        // A range is the first and last slot, the master, and its replicas.
+                        for (Object entry : range)
+                            if (entry instanceof List<?> server
                                     && server.size() > 2
                                     && server.get(0) instanceof byte[] host
                                     && host.length > 0

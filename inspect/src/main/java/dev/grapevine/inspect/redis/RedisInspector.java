@@ -131,16 +131,17 @@ public final class RedisInspector implements SnapshotSource {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (RedisNodeLine node : cluster.responding())
                 for (HostAndPort address : cluster.routesTo(node))
-                    if (node.is("slave") && !address.toString().equals(node.name())) // the poll has tried that one
-                    threads.execute(() -> {
-                        try {
-                            client.call(client.endpoint(address, node, contact), Jedis::isConnected);
-                        } catch (RedisFailure e) {
-                            failures.put(
-                                    node.id(),
-                                    new RedisFailure(e.kind(), "announced as " + address + ": " + e.reason()));
-                        }
-                    });
+                    // The poll has already tried the listed address.
+                    if (node.is("slave") && !address.toString().equals(node.name()))
+                        threads.execute(() -> {
+                            try {
+                                client.call(client.endpoint(address, node, contact), Jedis::isConnected);
+                            } catch (RedisFailure e) {
+                                failures.put(
+                                        node.id(),
+                                        new RedisFailure(e.kind(), "announced as " + address + ": " + e.reason()));
+                            }
+                        });
         }
         return failures;
     }

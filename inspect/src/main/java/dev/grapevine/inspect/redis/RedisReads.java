@@ -106,8 +106,9 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
         if (probes.stream().anyMatch(RedisProbe::isSetDenied)) harmless.add("set");
         if (hasRefused(master, "NOPERM", harmless))
             reads.degraded(master.name() + " has just denied commands to a user (NOPERM): see ACL LOG");
-        if (hasRefused(master, "NOAUTH", List.of("ping"))) // liveness probes often have no password
-        reads.degraded(master.name() + " has just refused clients without a password (NOAUTH)");
+        // Liveness probes often have no password.
+        if (hasRefused(master, "NOAUTH", List.of("ping")))
+            reads.degraded(master.name() + " has just refused clients without a password (NOAUTH)");
     }
 
     /** Returns whether an error was sent more often than the rejections of the harmless commands can explain. */
