@@ -5,7 +5,8 @@
  * Checked: member 0 has no lease from the moment at which that is written, and the successor's token is higher.
  * Allowed: any message may be lost or delayed, any process may stop or pause at any point, and the store may be
  *   unreachable for anybody at any time. A write may take effect after its caller has given up on it.
- * Assumed: the store's compare-and-set is linearizable, and the fingerprint in the record names one configuration, so
+ * Assumed: the store's compare-and-set is linearizable. A write that is visible and then lost counts as none, since the
+ *   code adopts a configuration only after an acknowledged write of it. The fingerprint in the record names one configuration, so
  *   a voter never takes an abandoned proposal for the chosen one. Clocks run at the same rate. The code allows for drift by
  *   making each wait 10 % longer. A restarted member is a newcomer, since it has a new id. The hand-off between members
  *   that keep their entries is the same as without a store, and is in reconfiguration.pml.

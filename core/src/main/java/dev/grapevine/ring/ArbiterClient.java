@@ -37,9 +37,9 @@ final class ArbiterClient {
     private @Nullable String text;
     private ArbiterRecord record = ArbiterRecord.NONE;
     private long firstSeenNanos;
+    private boolean isAcknowledged;
     private int liveId = Attributes.NO_ARBITER;
     private Deadline authority = Deadline.PAST;
-    private long confirmedEpoch; // of this node's last successful write
 
     /** @param slowNanos a store whose calls take longer is reported */
     ArbiterClient(long slowNanos) {
@@ -88,10 +88,8 @@ final class ArbiterClient {
             if (failure != null && (hasChanged || !failure.isOfWrite)) failure = null;
             if (hasChanged) firstSeenNanos = nowNanos;
             if (hasChanged && text != null && parsed.epoch() > 0) liveId = parsed.id();
-            if (isWrite && parsed.epoch() > 0) {
-                authority = ended.started.plus(parsed.graceNanos());
-                confirmedEpoch = parsed.epoch();
-            }
+            if (isWrite && parsed.epoch() > 0) authority = ended.started.plus(parsed.graceNanos());
+            isAcknowledged = isWrite || isAcknowledged && !hasChanged;
             text = value;
             record = parsed;
         }
@@ -109,6 +107,14 @@ final class ArbiterClient {
     /** Returns whether the last call has returned the record. */
     boolean isCurrent() {
         return outcome == Outcome.ANSWERED;
+    }
+
+    /**
+     * Returns whether the record is from a successful write of this node. A read proves less: a write that has timed out can
+     * be visible on a primary, and be missing on the replica that takes over.
+     */
+    boolean isAcknowledged() {
+        return isAcknowledged;
     }
 
     boolean isAbsent() {
@@ -145,14 +151,6 @@ final class ArbiterClient {
     /** Returns until when nobody who knows only the record can take over, judged by this node's own writes. */
     Deadline authority() {
         return authority;
-    }
-
-    /**
-     * Returns whether the store has acknowledged a write of this epoch by this node. A read proves less: a write that timed
-     * out can be visible on a primary, and be missing on the replica that takes over.
-     */
-    boolean hasConfirmed(long epoch) {
-        return confirmedEpoch >= epoch;
     }
 
     /** Returns why calls fail; null if they do not. */

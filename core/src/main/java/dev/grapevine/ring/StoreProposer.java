@@ -97,7 +97,7 @@ final class StoreProposer implements Proposer {
     @Override
     public void advance(RingContext context) {
         long now = context.nowNanos();
-        if (!store.isOurs()) onSuperseded(context);
+        if (!store.isOurs()) onSuperseded();
         else if (state instanceof Superseded) state = new Idle(now); // the store has lost the record
         if (state instanceof Idle(long checkNanos) && now >= checkNanos) check(now);
         if (state instanceof Waiting waiting && now >= endNanos(waiting) && plan(now) != null) state = new Reading(now);
@@ -108,14 +108,14 @@ final class StoreProposer implements Proposer {
         if (state instanceof Replicating replicating) resendOrWrite(replicating, context);
     }
 
-    private void onSuperseded(RingContext context) {
+    private void onSuperseded() {
         if (!(state instanceof Superseded)) CoverageProbe.VOTER_DEPOSED.hit();
         state = new Superseded();
         for (Accept accept : accepted.values())
             if (accept.proposal().next().applyTo(current).fingerprint()
                     == store.client.record().fingerprint()) {
                 CoverageProbe.CONFIGURATION_LEARNED_FROM_STORE.hit();
-                accept.proposal().announce(current, context);
+                store.writeBack(accept.proposal());
             }
         accepted.clear();
     }

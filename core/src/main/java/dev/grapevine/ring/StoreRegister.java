@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * The ring's configuration as a compare-and-set register in the arbiter's store (Vertical Paxos: Lamport, Malkhi and Zhou
  * 2009). The model is {@code models/store.pml}.
  *
+ * <p>A configuration counts only once the store has acknowledged a write of it. Whoever has merely read it writes it back
+ * first (Attiya, Bar-Noy and Dolev 1995).
+ *
  * <p>The leader rewrites the record as a heartbeat, and grants no lease beyond the grace period of its last write. So
  * anybody may start a new ring who has seen the record unchanged for that long. A member need not wait: it carries the
  * entries on, and only its evictions wait.
@@ -84,6 +87,12 @@ final class StoreRegister {
         start(proposal, null);
     }
 
+    /** Starts to write the successor that the record names once more, so that this node may announce it. */
+    void writeBack(Proposal proposal) {
+        state = new Idle(); // a write of its own has lost
+        write(proposal);
+    }
+
     /** Starts to write the first configuration of a new ring. */
     void takeOver(Configuration first, long nowNanos) {
         Invariant.check(nowNanos >= expiryNanos(), "a takeover replaces only a record whose grace period has passed");
@@ -105,8 +114,7 @@ final class StoreRegister {
                 isLeased && configuration.hasArbiter() && !votes() ? replaceVoters(context) : Long.MAX_VALUE;
         if (client.isCurrent() && client.endedNanos() >= readNanos) readNanos = Long.MAX_VALUE;
         boolean leads = configuration.hasArbiter() && configuration.leader() == process && isOurs();
-        boolean mustConfirm = leads && !client.hasConfirmed(configuration.epoch());
-        long callNanos = isWriting() || mustConfirm || isOutside && client.isAbsent()
+        long callNanos = isWriting() || isOutside && client.isAbsent()
                 ? 0
                 : Math.min(readNanos, leads ? heartbeatNanos : nextPollNanos(isOutside, members));
         if (callNanos == Long.MAX_VALUE) client.forgetFailure();
@@ -167,6 +175,7 @@ final class StoreRegister {
         ArbiterRecord record = client.record();
         boolean isChosen = record.epoch() == writing.next.epoch() && record.fingerprint() == writing.fingerprint;
         if (!isChosen && (writing.replaces == null ? isOurs() : record.equals(writing.replaces))) return;
+        if (isChosen && !client.isAcknowledged()) return; // so it is written again
         state = new Idle();
         if (!isChosen) return;
         heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
@@ -275,7 +284,7 @@ final class StoreRegister {
     int authorityMillis(RingContext context) {
         if (!configuration.hasArbiter() || configuration.leader() != process) return Renewal.UNLIMITED;
         Deadline until = client.authority();
-        if (context.hasPassed(until) || !client.hasConfirmed(configuration.epoch())) return 0;
+        if (context.hasPassed(until)) return 0;
         return (int) Math.min(
                 (until.nanos() - context.nowNanos()) / 1_000_000,
                 until.epochMillis() - context.node().epochMillis());

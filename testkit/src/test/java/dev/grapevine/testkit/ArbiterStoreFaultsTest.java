@@ -17,6 +17,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A ring with an arbiter through outages, slow calls and late writes of its store. */
 class ArbiterStoreFaultsTest extends RingWithArbiter {
+    private final InMemoryArbiter promoted = new InMemoryArbiter(); // the former replica
+    private final BitSet withPromoted = new BitSet();
+    private final BitSet withoutReplica = new BitSet();
+
     @ParameterizedTest
     @CsvSource({"2," + GRACE, "5," + GRACE, "2,200"})
     @Tag("slow")
@@ -119,19 +123,11 @@ class ArbiterStoreFaultsTest extends RingWithArbiter {
         cluster.eventually("the newcomer takes over", Duration.ofSeconds(TAKEOVER), () -> keysOf(2) == KEYS.size());
     }
 
-    /**
-     * One zone has a member and the primary, and the other a member and the synchronous replica. While they are cut off
-     * from each other, each write times out but can be read on the primary. Then the replica is promoted without them.
-     */
-    @ParameterizedTest
-    @CsvSource({"true", "false"})
-    void aWriteThatTimedOutAndIsLostInAFailoverGivesNoLease(boolean isLeaderWithPrimary) throws IOException {
-        InMemoryArbiter replica = new InMemoryArbiter();
-        BitSet withPrimary = new BitSet();
-        BitSet withReplica = new BitSet();
+    /** Lets the members in {@link #withoutReplica} see their writes time out, although they can read them. */
+    private void useReplicatedStore() {
         otherArbiters = index -> new Arbiter() {
             private Arbiter store() {
-                return withReplica.get(index) ? replica : arbiter.client(() -> reachesArbiter.test(index));
+                return withPromoted.get(index) ? promoted : arbiter.client(() -> reachesArbiter.test(index));
             }
 
             @Override
@@ -142,28 +138,64 @@ class ArbiterStoreFaultsTest extends RingWithArbiter {
             @Override
             public boolean compareAndSet(String key, @Nullable String expected, String value) throws Exception {
                 boolean isWritten = store().compareAndSet(key, expected, value);
-                if (isWritten && withPrimary.get(index)) throw new IOException("no replica has confirmed the write");
+                if (isWritten && withoutReplica.get(index)) throw new IOException("no replica has confirmed the write");
                 return isWritten;
             }
         };
+    }
+
+    private void assertSingleOwners(int seconds) {
+        cluster.always(
+                "no key has two owners",
+                Duration.ofSeconds(seconds),
+                () -> KEYS.stream().allMatch(key -> owners(key) <= 1));
+    }
+
+    /**
+     * One zone has a member and the primary, and the other a member and the synchronous replica. While they are cut off
+     * from each other, each write times out but can be read on the primary. Then the replica is promoted without them.
+     */
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void aWriteThatTimedOutAndIsLostInAFailoverHasNoEffect(boolean isLeaderWithPrimary) throws IOException {
+        useReplicatedStore();
         start(2, 1);
         int near = isLeaderWithPrimary ? leader : 1 - leader;
         int far = 1 - near;
         String replicated = arbiter.read(recordKey).orElseThrow();
-        replica.compareAndSet(recordKey, null, replicated);
-        withPrimary.set(near);
+        promoted.compareAndSet(recordKey, null, replicated);
+        withoutReplica.set(near);
         reachesArbiter = index -> index == near;
-        cluster.partition(near);
+        Fault cut = cluster.partition(near);
         run(20);
         assertThat(epochIn(arbiter.read(recordKey).orElseThrow())).isNotEqualTo(epochIn(replicated));
 
-        withReplica.set(far);
-
-        cluster.always(
-                "no key has two owners",
-                Duration.ofSeconds(GRACE),
-                () -> KEYS.stream().allMatch(key -> owners(key) <= 1));
+        withPromoted.set(far);
+        assertSingleOwners(20);
         assertThat(keysOf(far)).isEqualTo(KEYS.size());
+
+        withoutReplica.clear();
+        withPromoted.set(near);
+        assertSingleOwners(20);
+        assertThat(keysOf(far)).isEqualTo(KEYS.size());
+
+        cut.heal();
+        cluster.eventually("both own keys", Duration.ofMinutes(1), () -> keysOf(near) > 0 && keysOf(far) > 0);
+    }
+
+    @Test
+    void aJoinWhileTheStoreLacksItsReplicaCostsNoLease() throws IOException {
+        useReplicatedStore();
+        start(2, 1);
+        String before = arbiter.read(recordKey).orElseThrow();
+        withoutReplica.set(0, 3);
+        cluster.add();
+        assertKeepsItsLease(GRACE - 10, 0, 1);
+        assertThat(epochIn(arbiter.read(recordKey).orElseThrow())).isNotEqualTo(epochIn(before));
+        assertThat(keysOf(2)).isZero();
+
+        withoutReplica.clear();
+        cluster.eventually("the newcomer owns keys", Duration.ofSeconds(5), () -> keysOf(2) > 0);
     }
 
     @Test
