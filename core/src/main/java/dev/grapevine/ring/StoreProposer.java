@@ -98,7 +98,8 @@ final class StoreProposer implements Proposer {
     public void advance(RingContext context) {
         long now = context.nowNanos();
         if (!store.isOurs()) onSuperseded();
-        else if (state instanceof Superseded) state = new Idle(now); // the store has lost the record
+        else if (state instanceof Superseded) // the store has lost the record, and a write of it may go on
+        state = store.isWriting() ? new Writing() : new Idle(now);
         if (state instanceof Idle(long checkNanos) && now >= checkNanos) check(now);
         if (state instanceof Waiting waiting && now >= endNanos(waiting) && plan(now) != null) state = new Reading(now);
         if (state instanceof Reading(long sinceNanos)) {

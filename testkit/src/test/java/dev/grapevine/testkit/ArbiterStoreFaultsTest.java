@@ -183,6 +183,33 @@ class ArbiterStoreFaultsTest extends RingWithArbiter {
         cluster.eventually("both own keys", Duration.ofMinutes(1), () -> keysOf(near) > 0 && keysOf(far) > 0);
     }
 
+    /** The writer must not replace the proposal that the other voters hold, while it still writes that one. */
+    @Test
+    void theVotersFinishAWriteThatWasLostOnceAndWhoseWriterCrashes() throws IOException {
+        useReplicatedStore();
+        start(3, 1);
+        int writer = leader;
+        String replicated = arbiter.read(recordKey).orElseThrow();
+        promoted.compareAndSet(recordKey, null, replicated);
+        withoutReplica.set(0, 5);
+        reachesArbiter = index -> index == writer || index > 2;
+        for (int newcomer = 0; newcomer < 2; newcomer++) {
+            cluster.add();
+            run(4);
+        }
+        assertThat(epochIn(arbiter.read(recordKey).orElseThrow())).isNotEqualTo(epochIn(replicated));
+        withPromoted.set(writer);
+        run(2);
+        assertThat(epochIn(promoted.read(recordKey).orElseThrow())).isNotEqualTo(epochIn(replicated));
+
+        cluster.powerOff(writer);
+        withoutReplica.clear();
+        withPromoted.set(0, 5);
+        run(5);
+
+        assertOwnedWithin(10);
+    }
+
     @Test
     void aJoinWhileTheStoreLacksItsReplicaCostsNoLease() throws IOException {
         useReplicatedStore();
