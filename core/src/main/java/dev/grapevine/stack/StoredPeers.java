@@ -23,7 +23,7 @@ final class StoredPeers {
     private final Membership membership;
     private List<KnownPeer> peers;
     private long version; // of the member list at the last update
-    private int listedNames; // in it
+    private int fewestNames; // that it has had since it became shorter than the stored list
     private long updateNanos = NEVER;
     private long shrinkNanos = NEVER;
 
@@ -61,8 +61,10 @@ final class StoredPeers {
         Set<String> listed = names(next);
         int missing = names(peers).size() - listed.size();
         if (missing <= 0 || !knowsItsMajority()) shrinkNanos = NEVER;
-        else if (shrinkNanos == NEVER || listed.size() < listedNames) shrinkNanos = nowNanos + SHRINK_DELAY_NANOS;
-        listedNames = listed.size();
+        else if (shrinkNanos == NEVER || listed.size() < fewestNames) {
+            shrinkNanos = nowNanos + SHRINK_DELAY_NANOS;
+            fewestNames = listed.size();
+        }
         if (nowNanos >= shrinkNanos) shrinkNanos = NEVER;
         else next.addAll(0, earlierPeers(missing, listed));
         if (next.equals(peers)) return false;

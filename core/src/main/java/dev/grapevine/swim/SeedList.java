@@ -113,7 +113,9 @@ final class SeedList {
     boolean hasStartedInMinority() {
         Stream<Address> configured =
                 seeds.stream().filter(seed -> seed.configured).flatMap(seed -> seed.addresses.stream());
-        return isJoining() || lacksMajorityOf(configured) || !awaitedPeers().isEmpty();
+        return isJoining()
+                || lacksMajorityOf(countOthers(configured))
+                || !awaitedPeers().isEmpty();
     }
 
     /**
@@ -121,8 +123,13 @@ final class SeedList {
      * the place of one.
      */
     List<KnownPeer> awaitedPeers() {
-        if (!lacksMajorityOf(knownPeers.stream().map(KnownPeer::address))) return List.of();
-        List<String> names = knownPeers.stream().map(KnownPeer::name).distinct().toList();
+        // By name, since after a restart the same addresses may belong to other members, or to this one.
+        List<String> names = knownPeers.stream()
+                .map(KnownPeer::name)
+                .filter(name -> !name.equals(context.selfName()))
+                .distinct()
+                .toList();
+        if (!lacksMajorityOf(names.size())) return List.of();
         Set<String> awaited = names.stream()
                 .filter(name -> context.table.member(name) == null)
                 .limit(Math.max(1, names.size() + 1 - members()))
@@ -130,9 +137,9 @@ final class SeedList {
         return knownPeers.stream().filter(peer -> awaited.contains(peer.name())).toList();
     }
 
-    private boolean lacksMajorityOf(Stream<Address> peers) {
+    private boolean lacksMajorityOf(long peers) {
         mostMembers = Math.max(mostMembers, members());
-        return 2 * mostMembers <= 1 + countOthers(peers);
+        return 2 * mostMembers <= 1 + peers;
     }
 
     /** Counts no member that has left, since it may be back under another name. */

@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.core.Address;
 import dev.grapevine.runtime.ExtensionHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -177,6 +179,37 @@ class ReadBarrierTest {
         cluster.restart(0);
 
         assertThat(read(cluster, 0)).isEqualTo("v");
+    }
+
+    @GrapevineTest(nodes = 7, seeds = 1)
+    void shortLivedNodesDoNotKeepAScaleInFromCounting(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        for (int i = 2; i < 7; i++) cluster.node(i).close();
+        for (int visit = 0; visit < 4; visit++) {
+            cluster.runFor(Duration.ofSeconds(35));
+            Grapevine visitor = cluster.add();
+            cluster.runFor(Duration.ofSeconds(5));
+            visitor.close();
+        }
+
+        cluster.restart(0);
+        cluster.awaitJoined();
+
+        assertThat(read(cluster, 0)).isEmpty();
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aNodeThatGetsTheAddressOfItsPeerStillAwaitsIt(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        for (int i = 0; i < 2; i++) cluster.crash(i);
+        Address first = cluster.host(0).address();
+        cluster.simulation().move(cluster.host(0), Objects.requireNonNull(Address.parse("10.0.9.9", first.port())));
+        cluster.simulation().move(cluster.host(1), first);
+
+        cluster.start(1);
+        cluster.runFor(Duration.ofMinutes(2));
+
+        assertThatThrownBy(() -> read(cluster, 1)).hasMessageContaining("grapevine force-leave node-0");
     }
 
     @GrapevineTest(nodes = 4, seeds = 1)
