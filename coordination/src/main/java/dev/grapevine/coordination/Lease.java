@@ -6,6 +6,7 @@ import dev.grapevine.RejectedException;
 import dev.grapevine.Subscription;
 import dev.grapevine.coordination.engine.Acquisition;
 import dev.grapevine.coordination.engine.GroupMachine;
+import dev.grapevine.coordination.engine.LockClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,16 +41,21 @@ public final class Lease implements AutoCloseable {
         RELEASED
     }
 
+    /** A thread that a loss interrupts, and that the release then waits for. */
+    private record Worker(Cancellation cancellation, CompletableFuture<Void> stopped) {}
+
     private final GroupRunner runner;
     private final String name;
     private final Acquisition acquisition;
     private final Runnable onEnded;
     private final List<Runnable> listeners = new ArrayList<>(); // guarded by this
+    private final List<Worker> workers = new ArrayList<>(); // guarded by this
+    private @Nullable CompletableFuture<Void> releaseAfterLoss; // guarded by this
     private State state = State.HELD; // guarded by this
     private String lossReason = ""; // guarded by this
     private boolean isClosed; // guarded by this
 
-    /** @param onEnded called after each release, which also follows a loss */
+    /** @param onEnded called after each release, or after the one that follows a loss */
     Lease(GroupRunner runner, String name, Acquisition acquisition, Runnable onEnded) {
         this.runner = runner;
         this.name = name;
@@ -140,17 +146,22 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * Interrupts this thread if the lease is {@linkplain #onLost lost}. {@link DistributedLock#withLock} does that by itself.
+     * Interrupts this thread if the lease is {@linkplain #onLost lost}. The next holder then waits up to 10 s for the binding to be
+     * closed, unless this node is cut off. {@link DistributedLock#withLock} does that by itself.
      *
      * @return close it on this thread when the work has ended, which also clears that interrupt
      */
-    public Binding interruptCurrentThreadIfLost() {
-        Cancellation cancellation = new Cancellation(runner.driver);
-        cancellation.enter();
-        Subscription listener = onLost(cancellation::cancel);
+    public synchronized Binding interruptCurrentThreadIfLost() {
+        Worker worker = new Worker(new Cancellation(runner.driver), runner.driver.promise());
+        worker.cancellation.enter();
+        if (state == State.LOST) runner.driver.executor().execute(worker.cancellation::cancel);
+        else workers.add(worker);
         return () -> {
-            listener.close();
-            cancellation.exitBorrowedThread();
+            synchronized (this) {
+                workers.remove(worker);
+            }
+            worker.cancellation.exitBorrowedThread();
+            worker.stopped.complete(null);
         };
     }
 
@@ -178,14 +189,24 @@ public final class Lease implements AutoCloseable {
 
     /**
      * Releases the lock. Does nothing to a later hold, so it is harmless after a loss and when repeated. A loss that nobody has
-     * noticed yet, as after a pause, is logged and goes to the {@linkplain #onLost listeners}.
+     * noticed yet, as after a pause, is logged and goes to the {@linkplain #onLost listeners}. After a loss, this call does not
+     * shorten the next holder's wait for them, or for {@linkplain #interruptCurrentThreadIfLost interrupted threads}.
      *
      * @return never fails; completes when the lock is free for all, or after a second, while the node goes on trying
      */
     public CompletableFuture<Void> release() {
         synchronized (this) {
             if (isHeld()) state = State.RELEASED;
+            // With a timeout, because the caller may be one of those that this release waits for.
+            if (releaseAfterLoss != null)
+                return releaseAfterLoss
+                        .copy()
+                        .completeOnTimeout(null, LockClient.RELEASE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
         }
+        return releaseNow();
+    }
+
+    private CompletableFuture<Void> releaseNow() {
         Call<Void> call = new Call<>(runner, "release lock", name);
         CompletableFuture<Void> released =
                 call.start(machine -> machine.locks().release(acquisition, () -> call.complete(null)));
@@ -225,30 +246,33 @@ public final class Lease implements AutoCloseable {
             });
     }
 
-    /** Ends the hold, calls the listeners and then releases the lock. Returns whether it was held. */
+    /** Ends the hold, tells the holder, and releases the lock once it has stopped. Returns whether it was held. */
     @SuppressWarnings("FutureReturnValueIgnored") // a release never fails
     synchronized boolean revoke(String reason) {
         if (state != State.HELD) return false;
         state = State.LOST;
         lossReason = reason;
+        List<Worker> toInterrupt = List.copyOf(workers);
         List<Runnable> toCall = List.copyOf(listeners);
+        CompletableFuture<Boolean> inTime = runner.driver.promise();
+        releaseAfterLoss = inTime.thenComposeAsync(this::releaseAfterHolder, runner.driver.executor());
         runner.driver.executor().execute(() -> {
-            CompletableFuture<Boolean> inTime = runner.driver.promise();
-            inTime.completeOnTimeout(false, GroupMachine.CANCELLATION_GRACE_NANOS, TimeUnit.NANOSECONDS)
-                    .thenAcceptAsync(this::releaseAfterListeners, runner.driver.executor());
+            inTime.completeOnTimeout(false, GroupMachine.CANCELLATION_GRACE_NANOS, TimeUnit.NANOSECONDS);
             try {
+                for (Worker worker : toInterrupt) worker.cancellation.cancel();
                 toCall.forEach(this::call);
             } finally {
-                inTime.complete(true);
+                CompletableFuture.allOf(
+                                toInterrupt.stream().map(Worker::stopped).toArray(CompletableFuture<?>[]::new))
+                        .thenRun(() -> inTime.complete(true));
             }
         });
         return true;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // a release never fails
-    private void releaseAfterListeners(boolean haveReturned) {
-        if (!haveReturned) LOG.warn("{} gives up {}, although its holder has not stopped", runner.node.name(), this);
-        release();
+    private CompletableFuture<Void> releaseAfterHolder(boolean hasStopped) {
+        if (!hasStopped) LOG.warn("{} gives up {}, although its holder has not stopped", runner.node.name(), this);
+        return releaseNow();
     }
 
     private void call(Runnable listener) {

@@ -1,10 +1,8 @@
 package dev.grapevine.coordination;
 
 import dev.grapevine.Metric;
-import dev.grapevine.coordination.engine.GroupMachine;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,14 +15,12 @@ final class LockedWork<T extends @Nullable Object> {
     private final GroupRunner runner;
     private final DistributedLock.Computation<T> work;
     private final CompletableFuture<T> result;
-    private final Cancellation cancellation;
     private final List<Runnable> callersLeases = ThreadBindings.current();
 
     LockedWork(GroupRunner runner, DistributedLock.Computation<T> work) {
         this.runner = runner;
         this.work = work;
         result = runner.driver.promise();
-        cancellation = new Cancellation(runner.driver);
     }
 
     CompletableFuture<T> start(CompletableFuture<Lease> acquisition) {
@@ -49,38 +45,34 @@ final class LockedWork<T extends @Nullable Object> {
     }
 
     private void runUnder(Lease lease) {
-        CompletableFuture<Void> ended = runner.driver.promise();
-        lease.onLost(() -> {
-            cancellation.cancel();
-            ended.completeOnTimeout(null, GroupMachine.CANCELLATION_GRACE_NANOS, TimeUnit.NANOSECONDS)
-                    .join(); // the next holder waits for this listener
-        });
         try {
             T value = call(lease);
-            finish(lease, ended, value, null);
+            finish(lease, value, null);
         } catch (Exception e) {
-            finish(lease, ended, null, e);
+            finish(lease, null, e);
         } catch (Error e) {
-            finish(lease, ended, null, e);
+            finish(lease, null, e);
             throw e;
         }
     }
 
     private @Nullable T call(Lease lease) throws Exception {
-        if (!lease.isHeld() || !cancellation.enter()) return null;
+        Lease.Binding interruption = lease.interruptCurrentThreadIfLost();
         Lease.Binding inherited = ThreadBindings.bind(callersLeases);
         Lease.Binding own = lease.bindToCurrentThread();
-        try (inherited;
+        try (interruption;
+                inherited;
                 own) {
-            return work.call(lease);
+            return lease.isHeld()
+                    ? work.call(lease)
+                    : null; // only now, so that no loss falls between check and binding
         } finally {
-            cancellation.exit();
+            Thread.interrupted(); // the caller's stages may run next on this thread
         }
     }
 
-    private void finish(Lease lease, CompletableFuture<Void> ended, @Nullable T value, @Nullable Throwable thrown) {
+    private void finish(Lease lease, @Nullable T value, @Nullable Throwable thrown) {
         CompletableFuture<Void> released = lease.release();
-        ended.complete(null);
         LeaseLostException loss = lease.loss(thrown);
         Throwable error = loss == null ? thrown : loss;
         released.thenRun(() -> {

@@ -103,6 +103,50 @@ class FaultyHoldersTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void aListenerOfScopedWorkIsToldAtOnceAndTheNextHolderWaitsForIt(SimulatedCluster cluster) {
+        start(cluster);
+        List<String> events = new ArrayList<>();
+        lock(cluster, 0).withLock(WAIT, lease -> {
+            CompletableFuture<Void> statement = cluster.node(0).newFuture();
+            lease.onLost(() -> {
+                events.add("told");
+                statement.complete(null);
+                cluster.runFor(ofSeconds(3));
+                events.add("listener returned");
+            });
+            lease.expireAfter(ofSeconds(1));
+            catchThrowable(statement::get); // like a JDBC call, it goes on after the interrupt
+            statement.join();
+            events.add("work ended");
+        });
+        cluster.runFor(ofMillis(500));
+        lock(cluster, 1).withLock(WAIT, lease -> events.add("taken"));
+
+        cluster.runFor(ofSeconds(1));
+        assertThat(events).containsExactly("told", "work ended");
+        cluster.runFor(ofSeconds(3));
+        assertThat(events).containsExactly("told", "work ended", "listener returned", "taken");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aReleaseAfterALossDoesNotOvertakeTheListeners(SimulatedCluster cluster) {
+        start(cluster);
+        List<String> events = new ArrayList<>();
+        Lease lease = lock(cluster, 0).acquire(WAIT).join();
+        lease.onLost(() -> {
+            lease.release().join();
+            cluster.runFor(ofSeconds(3));
+            events.add("listener returned");
+        });
+        lease.expireAfter(ofSeconds(1));
+        lock(cluster, 1).withLock(WAIT, next -> events.add("taken"));
+
+        cluster.runFor(ofSeconds(6));
+
+        assertThat(events).containsExactly("listener returned", "taken");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     void workThatFailsOrNeverBeginsIsCountedUnlessItsCallerIsTold(SimulatedCluster cluster) {
         start(cluster);
         List<Metric> counted = new ArrayList<>();

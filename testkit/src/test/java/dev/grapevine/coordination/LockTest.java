@@ -198,6 +198,33 @@ class LockTest {
         assertThat(events).containsExactly("stopped", "elected", "other stopped", "other taken");
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aMemberThatLeavesWaitsForAThreadThatItHasInterrupted(SimulatedCluster cluster) {
+        start(cluster);
+        List<String> events = new ArrayList<>();
+        Lease lease = take(cluster, 0);
+        lock(cluster, 1).withLock(ofSeconds(60), next -> events.add("taken"));
+        cluster.after(ofSeconds(1), () -> cluster.node(0).leave());
+
+        Lease.Binding binding = lease.interruptCurrentThreadIfLost();
+        try (binding) {
+            assertThatThrownBy(cluster.node(0).newFuture()::get).isInstanceOf(InterruptedException.class);
+            cluster.runFor(ofSeconds(5));
+            events.add("stopped");
+        }
+        cluster.runFor(ofSeconds(1));
+
+        assertThat(events).containsExactly("stopped", "taken");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aLeaseCanBeReleasedAfterItsNodeHasStopped(SimulatedCluster cluster) {
+        start(cluster);
+        Lease lease = take(cluster, 0);
+        cluster.node(0).kill();
+        assertThatThrownBy(lease::close).isInstanceOf(LeaseLostException.class);
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     @Tag("slow")
     void tokensKeepGrowingBeyondThoseOfOneEpoch(SimulatedCluster cluster) {

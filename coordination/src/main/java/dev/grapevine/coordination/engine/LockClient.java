@@ -22,7 +22,8 @@ public final class LockClient {
     /** For how long the application may hold a lock that others want, unless it names another time. */
     static final long EXPECTED_HOLD_NANOS = 60_000_000_000L;
 
-    private static final long RELEASE_TIMEOUT_NANOS = 1_000_000_000;
+    /** For how long the caller of a release waits for it. */
+    public static final long RELEASE_TIMEOUT_NANOS = 1_000_000_000;
 
     private final Group group;
     private final int maxLocks;

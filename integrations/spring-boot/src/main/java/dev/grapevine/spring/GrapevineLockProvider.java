@@ -28,7 +28,7 @@ import org.springframework.util.ClassUtils;
  *   <li>{@code lockAtLeastFor} is a {@linkplain Lease#reserve reservation}, made before the task starts. Nothing shortens it.
  *   <li>{@code lockAtMostFor} {@linkplain Lease#expireAfter ends the hold} of a task that hangs. An instance that crashes, is cut
  *       off or pauses loses its locks sooner, with its lease. A loss is logged and interrupts the task, and the
- *       starter rolls back its transaction.
+ *       starter rolls back its transaction. The next holder waits up to 10 s for the task to end, unless its instance is cut off.
  *   <li>An extension, by {@code LockExtender} or {@code KeepAliveLockProvider}, succeeds as long as the lock is held.
  * </ul>
  *

@@ -134,6 +134,17 @@ class GrapevineLockProviderTest {
         }
     }
 
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aTaskThatIgnoresItsInterruptDelaysTheNextHolderByTenSeconds(SimulatedCluster cluster) {
+        start(cluster);
+        Duration until = cluster.now().plusSeconds(5 + 10);
+        Runnable task = () -> {
+            assertThatThrownBy(cluster.node(0).newFuture()::get).isInstanceOf(InterruptedException.class);
+            assertFreeAt(cluster, until);
+        };
+        new DefaultLockingTaskExecutor(provider(cluster, 0)).executeWithLock(task, seconds(5, 0));
+    }
+
     /** Returns a lock that ShedLock renews every 15 s of virtual time. */
     private static SimpleLock keepAlive(SimulatedCluster cluster) {
         try (var virtualTime = new ScheduledThreadPoolExecutor(0) {
