@@ -66,11 +66,15 @@ public final class SharedThreads {
     }
 
     static synchronized void onLoopStarted() {
-        if (openLoops++ == 0) setKeepAlive(KEEP_ALIVE_NANOS);
+        if (openLoops++ > 0) return;
+        setKeepAlive(KEEP_ALIVE_NANOS);
+        TimeoutScheduler.open();
     }
 
     static synchronized void onLoopEnded() {
-        if (--openLoops == 0) setKeepAlive(1); // the JDK's pool refuses 0
+        if (--openLoops > 0) return;
+        setKeepAlive(1); // the JDK's pool refuses 0
+        TimeoutScheduler.close();
     }
 
     private static synchronized boolean isAnyLoopOpen() {

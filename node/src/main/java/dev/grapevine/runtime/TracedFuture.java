@@ -5,6 +5,8 @@ import dev.grapevine.tracing.Tracing.Snapshot;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A future whose stages run in the trace of the thread that added them, on whichever thread they run. So do those of its dependent
  * futures. The context belongs to the stage and not to the future, which the callers of one batch may share.
+ *
+ * <p>Its timeouts, and those of its dependent futures, use {@link TimeoutScheduler} and not the JDK's thread.
  */
 public class TracedFuture<T> extends CompletableFuture<T> {
     /** Where a future gets the current thread's trace context. */
@@ -35,6 +39,29 @@ public class TracedFuture<T> extends CompletableFuture<T> {
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         return new TracedFuture<>(contexts);
+    }
+
+    @Override
+    public CompletableFuture<T> orTimeout(long timeout, TimeUnit unit) {
+        return onTimeout(unit.toNanos(timeout), () -> completeExceptionally(new TimeoutException()));
+    }
+
+    @Override
+    public CompletableFuture<T> completeOnTimeout(T value, long timeout, TimeUnit unit) {
+        return onTimeout(unit.toNanos(timeout), () -> complete(value));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // neither action throws
+    private CompletableFuture<T> onTimeout(long nanos, Runnable completion) {
+        if (isDone()) return this;
+        CompletableFuture<Boolean> timer = new CompletableFuture<>();
+        timer.thenAccept(
+                isDue -> { // before the start, so that the stages never run on this thread
+                    if (isDue) completion.run();
+                });
+        TimeoutScheduler.start(timer, nanos);
+        super.whenComplete((result, error) -> timer.complete(false));
+        return this;
     }
 
     /** Leaves a null action to the superclass, which refuses it. */

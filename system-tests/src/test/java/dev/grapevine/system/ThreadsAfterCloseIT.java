@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,7 +31,11 @@ class ThreadsAfterCloseIT {
         command.addAll(List.of(Program.class.getName(), directory.toString()));
 
         assertThat(ChildProcess.run(0, new ProcessBuilder(command)))
-                .containsSubsequence("after close: []", "after kill: []", "with a blocked handler: [grapevine-worker]");
+                .containsSubsequence(
+                        "after close: []",
+                        "after kill: []",
+                        "outlives its node: timed out",
+                        "with a blocked handler: [grapevine-worker]");
     }
 
     static final class Program {
@@ -51,8 +56,17 @@ class ThreadsAfterCloseIT {
             }
             printThreads("after close");
 
-            node("a", directory).start().kill();
+            Grapevine killed = node("a", directory).start();
+            CompletableFuture<String> far = killed.<String>newFuture().orTimeout(1, TimeUnit.HOURS);
+            killed.kill();
             printThreads("after kill");
+            far.cancel(false);
+
+            CompletableFuture<String> pending;
+            try (Grapevine a = Grapevine.start("a")) {
+                pending = a.<String>newFuture().completeOnTimeout("timed out", 1, TimeUnit.SECONDS);
+            }
+            System.out.println("a timeout that outlives its node: " + pending.join());
 
             CompletableFuture<Void> handling = new CompletableFuture<>();
             try (Grapevine a = Grapevine.start("a")) {

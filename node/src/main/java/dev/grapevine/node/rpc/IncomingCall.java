@@ -61,7 +61,8 @@ final class IncomingCall {
         }
         whenEnded(() -> {
             if (ended.join() != RpcStatus.TIMED_OUT) span.end(failure);
-            // This may be the JDK's shared timeout thread, which an exporter must not block.
+            // After the last node has closed, this is the JDK's shared timeout thread, which an exporter must not
+            // block.
             else driver.executor().execute(() -> span.end(new TimeoutException("no response before the deadline")));
         });
     }

@@ -156,7 +156,7 @@ final class OwnerRequests {
             if (isRetryable
                     && deadlineNanos - driver.nowNanos() >= 2 * RETRY_NANOS
                     && !driver.closed().isDone())
-                // Async, so that application code never runs on the JDK's shared timeout thread.
+                // Async, so that application code runs with its own context class loader.
                 return driver.<Void>promise()
                         .completeOnTimeout(null, RETRY_NANOS, NANOSECONDS)
                         .thenComposeAsync(
