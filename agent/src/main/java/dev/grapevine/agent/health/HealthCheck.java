@@ -163,8 +163,10 @@ final class HealthCheck {
         }
         successes = 0;
         failures++;
+        // The count starts anew after a restart or a success, which must not make a critical check look better.
+        Health early = health == Health.CRITICAL ? result.health() : Health.WARNING;
         if (failures >= spec.failuresToFail()) set(result.health(), result.output(), nowNanos);
-        else if (failures >= spec.failuresToWarn()) set(Health.WARNING, result.output(), nowNanos);
+        else if (failures >= spec.failuresToWarn()) set(early, result.output(), nowNanos);
     }
 
     /** Lets a TTL expire and a delayed output out. Returns whether {@link #replicated} changed. */

@@ -94,4 +94,14 @@ class HealthCheckTest {
             assertThat(check.health()).isEqualTo(expected);
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({"CRITICAL", "WARNING"})
+    void aCheckThatIsRestoredAsCriticalIsNoBetterThanItsNextFailure(Health result) {
+        HealthCheck check =
+                check(Map.of("TCP", "db:1", "Interval", "1s", "FailuresBeforeWarning", 1, "FailuresBeforeCritical", 3));
+        check.restore(new HealthCheck.Saved(CheckType.TCP, Health.CRITICAL, "refused", 1_000), 0, 0);
+        check.finishRun(new CheckResult(result, ""), 0);
+        assertThat(check.health()).isEqualTo(result);
+    }
 }
