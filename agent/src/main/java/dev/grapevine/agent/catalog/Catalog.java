@@ -92,6 +92,7 @@ public final class Catalog implements CatalogView {
         });
         zones = new NearestZones(node, () -> serviceNames().forEach(name -> index.markChanged(serviceResource(name))));
         external.start();
+        serviceNames().forEach(this::updateRegistrations); // no event tells of those that exist already
         sync();
     }
 
