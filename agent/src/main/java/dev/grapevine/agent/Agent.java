@@ -5,10 +5,10 @@ import dev.grapevine.agent.api.AgentControl;
 import dev.grapevine.agent.api.Routes;
 import dev.grapevine.agent.catalog.BlockingQueryIndex;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.Writes;
 import dev.grapevine.agent.dns.DnsResolver;
 import dev.grapevine.agent.dns.DnsServer;
 import dev.grapevine.agent.health.ExternalChecks;
-import dev.grapevine.agent.health.ExternalServices;
 import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
@@ -131,7 +131,7 @@ public final class Agent implements AutoCloseable, AgentControl {
                             catalog,
                             initial.getString("cluster"),
                             local,
-                            new ExternalServices(catalog, directory != null),
+                            new Writes(node, directory != null),
                             this,
                             !token.isEmpty(),
                             initial.hasTls() || !initial.isEmpty("key"),

@@ -4,6 +4,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.LwwMap;
 import dev.grapevine.agent.api.Answers.Rendered;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.Writes;
 import dev.grapevine.agent.health.Fields;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
@@ -39,8 +40,10 @@ final class KvEndpoints {
     private final Revisions revisions;
     private final Answers answers;
     private final TreeDeletes trees;
+    private final Writes writes;
 
-    KvEndpoints(Catalog catalog, Answers answers) {
+    KvEndpoints(Catalog catalog, Answers answers, Writes writes) {
+        this.writes = writes;
         this.answers = answers;
         this.catalog = catalog;
         this.map = catalog.node().state().lwwMap("kv", Codec.BYTES);
@@ -102,6 +105,7 @@ final class KvEndpoints {
         } catch (NumberFormatException e) {
             throw new HttpException(400, "flags must be an unsigned 64-bit integer: '" + flags + "'");
         }
+        writes.awaitFlush();
         return Consul.json(true);
     }
 
@@ -122,6 +126,7 @@ final class KvEndpoints {
             for (String key : keys)
                 HttpException.orBadRequest(() -> map.remove(key)).get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         keys.forEach(this::onChanged);
+        writes.awaitFlush();
         return Consul.json(true);
     }
 

@@ -10,6 +10,7 @@ import static dev.grapevine.agent.http.Route.route;
 
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.catalog.Writes;
 import dev.grapevine.agent.health.ExternalServices;
 import dev.grapevine.agent.health.LocalServices;
 import dev.grapevine.agent.http.Dashboard;
@@ -31,7 +32,7 @@ public record Routes(
         Catalog catalog,
         String clusterName,
         LocalServices services,
-        ExternalServices externalServices,
+        Writes writes,
         AgentControl control,
         boolean authenticated,
         boolean encrypted,
@@ -42,14 +43,14 @@ public record Routes(
                 new ManagementAccess(ExtensionHost.of(catalog.node())::management, authenticated, encrypted);
         AgentEndpoints agent = new AgentEndpoints(catalog.node(), access);
         RegistrationEndpoints registration = new RegistrationEndpoints(services, authenticated);
-        ExternalEndpoints external = new ExternalEndpoints(catalog, externalServices, agent);
+        ExternalEndpoints external = new ExternalEndpoints(catalog, new ExternalServices(catalog, writes), agent);
         OperatorEndpoints operator = new OperatorEndpoints(catalog, control, access);
         Answers answers = new Answers(catalog.index());
         CatalogEndpoints cluster = new CatalogEndpoints(catalog, answers, preferZone);
         SelfEndpoints self = new SelfEndpoints(catalog.node(), catalog, services, control);
         LocalEndpoints local = new LocalEndpoints(catalog, services);
         CoordinateEndpoints coordinates = new CoordinateEndpoints(catalog);
-        KvEndpoints kv = new KvEndpoints(catalog, answers);
+        KvEndpoints kv = new KvEndpoints(catalog, answers, writes);
         ClusterEvents stream = new ClusterEvents(catalog);
         EventEndpoints events = new EventEndpoints(catalog, stream);
         MetricsEndpoint metrics = new MetricsEndpoint(catalog.node());

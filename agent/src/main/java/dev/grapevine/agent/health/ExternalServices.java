@@ -1,6 +1,5 @@
 package dev.grapevine.agent.health;
 
-import dev.grapevine.Grapevine;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.catalog.ExternalHosts;
 import dev.grapevine.agent.catalog.ExternalRecord;
@@ -8,34 +7,26 @@ import dev.grapevine.agent.catalog.ExternalRecord.OfCheck;
 import dev.grapevine.agent.catalog.ExternalRecord.OfHost;
 import dev.grapevine.agent.catalog.ExternalRecord.OfResult;
 import dev.grapevine.agent.catalog.ExternalRecord.OfService;
+import dev.grapevine.agent.catalog.Writes;
 import dev.grapevine.agent.http.HttpException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** Registers the services of hosts without an agent. With a data directory, a method returns once its change is on disk. */
 public final class ExternalServices {
     private static final int MAX_KEY_BYTES = 255;
     private static final int MAX_PREFIX_BYTES = 201; // leaves room for the key of a result
-    private static final long WRITE_TIMEOUT_SECONDS = 10;
 
-    private final Grapevine node;
     private final ExternalHosts hosts;
-    private final boolean isDurable;
+    private final Writes writes;
 
-    /** @param isDurable whether the node has a data directory */
-    public ExternalServices(Catalog catalog, boolean isDurable) {
-        this.node = catalog.node();
+    public ExternalServices(Catalog catalog, Writes writes) {
         this.hosts = catalog.external();
-        this.isDurable = isDurable;
+        this.writes = writes;
     }
 
     /**
@@ -73,16 +64,16 @@ public final class ExternalServices {
             throw new HttpException(400, "Node is too long: use at most 200 bytes");
 
         // What is left of an earlier host of this name, after a write that raced with its deregistration.
-        if (!isKnown) for (ExternalRecord record : existing) await(hosts.remove(host, record));
-        for (ExternalRecord record : records) await(HttpException.orBadRequest(() -> hosts.put(host, record)));
+        if (!isKnown) for (ExternalRecord record : existing) Writes.await(hosts.remove(host, record));
+        for (ExternalRecord record : records) Writes.await(HttpException.orBadRequest(() -> hosts.put(host, record)));
         // A hidden service that is registered again is listed again.
         for (ExternalRecord record : registration
                 .toService()
                 .map(service -> select(existing, service.id(), ""))
                 .orElse(List.of()))
             if (record instanceof OfResult result && result.outcome() == OfResult.Outcome.DEREGISTERED)
-                await(hosts.remove(host, record));
-        flush();
+                Writes.await(hosts.remove(host, record));
+        writes.awaitFlush();
     }
 
     private static boolean hasService(List<ExternalRecord> records, String id) {
@@ -99,8 +90,8 @@ public final class ExternalServices {
      */
     public void deregister(String host, String serviceId, String checkId) throws InterruptedException {
         for (ExternalRecord record : select(hosts.recordsOf(host), serviceId, checkId))
-            await(hosts.remove(host, record));
-        flush();
+            Writes.await(hosts.remove(host, record));
+        writes.awaitFlush();
     }
 
     /** Returns the records to remove, in an order in which nothing is seen without its checks. */
@@ -128,23 +119,5 @@ public final class ExternalServices {
                     case OfResult result -> 3;
                 }))
                 .toList();
-    }
-
-    private void flush() throws InterruptedException {
-        if (isDurable) await(node.state().flush());
-    }
-
-    private static void await(CompletableFuture<Void> write) throws InterruptedException {
-        try {
-            write.get(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        } catch (ExecutionException e) {
-            throw new HttpException(
-                    500,
-                    "the change may be incomplete: "
-                            + Objects.requireNonNullElse(e.getCause(), e).getMessage());
-        } catch (TimeoutException e) {
-            throw new HttpException(
-                    503, "the change may be incomplete: replication or the disk cannot keep up; try again");
-        }
     }
 }
