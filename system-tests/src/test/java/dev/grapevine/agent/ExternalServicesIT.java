@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.StateBackup;
@@ -12,6 +13,7 @@ import dev.grapevine.management.Management;
 import dev.grapevine.management.ManagementRequest;
 import dev.grapevine.management.Paging;
 import dev.grapevine.runtime.ExtensionHost;
+import dev.grapevine.state.Namespaces;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
@@ -29,6 +31,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.Type;
 
 class ExternalServicesIT {
@@ -124,6 +128,52 @@ class ExternalServicesIT {
                                 .body()
                                 .split("CheckID", -1))
                         .hasSize(20 * 8 + 1));
+    }
+
+    /** A deregistration removes the service and then its check. Between the two, a registration may write both. */
+    @ParameterizedTest
+    @ValueSource(strings = {"db", ""})
+    void aServiceThatLostItsCheckToAConcurrentDeregistrationIsCritical(String serviceId) throws Exception {
+        Agent a = agents.startReady("a", Map.of());
+        String registration = """
+                {'Node': 'rds', 'Address': '192.0.2.7', 'Service': {'Service': 'db'},
+                 'Check': {'Name': 'ping', 'Status': 'passing', 'Output': 'pong', 'ServiceID': '%s'}}""".formatted(serviceId);
+        agents.put(a, REGISTER, registration);
+
+        a.node()
+                .state()
+                .lwwMap(Namespaces.EXTERNAL_SERVICES, Codec.BYTES)
+                .remove("rds/check/ping")
+                .join();
+        agents.awaitWithout(a, "/v1/health/service/db", "pong");
+        assertThat(agents.get(a, "/v1/health/service/db").body()).contains("critical", "register the service again");
+        assertThat(TestAgents.dns(a, "db.service.consul.", Type.A).toString()).doesNotContain("192.0.2.7");
+
+        agents.put(a, DEREGISTER, "{'Node': 'rds', 'CheckID': 'ping'}");
+        assertThat(agents.get(a, "/v1/health/service/db?passing").body()).contains("192.0.2.7");
+        agents.put(a, REGISTER, registration);
+        assertThat(agents.get(a, "/v1/health/service/db?passing").body()).contains("pong");
+    }
+
+    @Test
+    void aCheckThatIsDeregisteredOrMovedIsNotMissedAndLeavesNothingBehind() throws Exception {
+        Agent a = agents.startReady("a", Map.of());
+        agents.put(a, REGISTER, """
+                {'Node': 'rds', 'Address': '192.0.2.7', 'Service': {'Service': 'db'},
+                 'Checks': [{'Name': 'removed', 'ServiceID': 'db'}, {'Name': 'moved', 'ServiceID': 'db'}]}""");
+        agents.put(a, DEREGISTER, "{'Node': 'rds', 'CheckID': 'removed'}");
+        agents.put(a, REGISTER, """
+                {'Node': 'rds', 'Address': '192.0.2.7', 'Service': {'Service': 'cache'},
+                 'Check': {'Name': 'moved', 'ServiceID': 'cache'}}""");
+        agents.put(a, DEREGISTER, "{'Node': 'rds', 'ServiceID': 'cache'}");
+        assertThat(agents.get(a, "/v1/health/service/db?passing").body()).contains("192.0.2.7");
+
+        agents.put(a, DEREGISTER, "{'Node': 'rds', 'ServiceID': 'db'}");
+        assertThat(a.node()
+                        .state()
+                        .lwwMap(Namespaces.EXTERNAL_SERVICES, Codec.BYTES)
+                        .keys())
+                .containsExactly("rds/host");
     }
 
     @Test

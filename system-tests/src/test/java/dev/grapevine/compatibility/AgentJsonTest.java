@@ -46,7 +46,8 @@ class AgentJsonTest {
                         create("health.CheckResult", Health.WARNING, "output"),
                         Json.read(PROBE.getBytes(UTF_8), CheckSpec.class),
                         new ExternalRecord.OfHost("name", "id", "host", Map.of("wan", "other"), Map.of("rack", "1")),
-                        new ExternalRecord.OfService(service),
+                        new ExternalRecord.OfService(service, List.of("id")),
+                        new ExternalRecord.OfRemovedCheck("id"),
                         new ExternalRecord.OfCheck("db", check, "{}"),
                         new ExternalRecord.OfResult("id", 1, "a", 2, "b", Outcome.SUSPECT, "output", Set.of(3), 4, 5))
                 .map(value -> value.getClass().getName().substring(PACKAGE.length()) + " "

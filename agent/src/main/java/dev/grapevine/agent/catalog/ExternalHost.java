@@ -2,15 +2,19 @@ package dev.grapevine.agent.catalog;
 
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
+import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.ExternalRecord.OfCheck;
 import dev.grapevine.agent.catalog.ExternalRecord.OfHost;
+import dev.grapevine.agent.catalog.ExternalRecord.OfRemovedCheck;
 import dev.grapevine.agent.catalog.ExternalRecord.OfResult;
 import dev.grapevine.agent.catalog.ExternalRecord.OfService;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -27,16 +31,24 @@ record ExternalHost(Host host, SortedMap<String, Service> services) {
         SortedMap<String, Service> services = new TreeMap<>();
         SortedMap<String, OfCheck> checks = new TreeMap<>();
         Map<String, List<OfResult>> results = new HashMap<>();
+        Set<String> removed = new HashSet<>();
         for (ExternalRecord record : records)
             switch (record) {
                 case OfHost found -> host = found;
                 case OfService found -> services.put(found.service().id(), found.service());
                 case OfCheck found -> checks.put(found.check().id(), found);
+                case OfRemovedCheck found -> removed.add(found.checkId());
                 case OfResult found ->
                     results.computeIfAbsent(found.checkId(), id -> new ArrayList<>())
                             .add(found);
             }
         if (host == null) return null;
+        for (ExternalRecord record : records)
+            if (record instanceof OfService found)
+                for (String checkId : found.checkIds())
+                    if (!checks.containsKey(checkId) && !removed.contains(checkId))
+                        services.computeIfPresent(
+                                found.service().id(), (id, service) -> service.with(missing(checkId)));
         List<Check> hostChecks = new ArrayList<>();
         for (OfCheck registered : checks.values()) {
             OfResult result = reader.select(
@@ -57,5 +69,13 @@ record ExternalHost(Host host, SortedMap<String, Service> services) {
                         host.id(),
                         host.taggedAddresses()),
                 services);
+    }
+
+    private static Check missing(String id) {
+        return new Check(
+                id,
+                id,
+                Health.CRITICAL,
+                "the check is missing, as after a concurrent deregistration: register the service again");
     }
 }

@@ -8,12 +8,14 @@ import dev.grapevine.Service.Health;
 import dev.grapevine.membership.Member;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One replicated fact about a host without an agent. Each is written on its own, so that agents that register different
@@ -24,6 +26,7 @@ import java.util.stream.Stream;
     @JsonSubTypes.Type(value = ExternalRecord.OfHost.class, name = "host"),
     @JsonSubTypes.Type(value = ExternalRecord.OfService.class, name = "service"),
     @JsonSubTypes.Type(value = ExternalRecord.OfCheck.class, name = "check"),
+    @JsonSubTypes.Type(value = ExternalRecord.OfRemovedCheck.class, name = "removedCheck"),
     @JsonSubTypes.Type(value = ExternalRecord.OfResult.class, name = "result")
 })
 public sealed interface ExternalRecord {
@@ -51,8 +54,18 @@ public sealed interface ExternalRecord {
         }
     }
 
-    /** A service without its checks. */
-    record OfService(Service service) implements ExternalRecord {
+    /**
+     * A service without its checks.
+     *
+     * @param checkIds of its own and its host's checks that were registered with it. A concurrent deregistration can remove those
+     *     and spare the service, which must not pass then.
+     */
+    record OfService(Service service, List<String> checkIds) implements ExternalRecord {
+        public OfService(Service service, @Nullable List<String> checkIds) {
+            this.service = service;
+            this.checkIds = checkIds == null ? List.of() : List.copyOf(checkIds); // older records have none
+        }
+
         @Override
         public String localKey() {
             return "service/" + service.id();
@@ -83,6 +96,21 @@ public sealed interface ExternalRecord {
         @Override
         public String localKey() {
             return "check/" + check.id();
+        }
+    }
+
+    /**
+     * The tombstone of a check that was removed on purpose while a service lists it. Writing that service again instead could undo
+     * its concurrent deregistration.
+     */
+    record OfRemovedCheck(String checkId) implements ExternalRecord {
+        public OfRemovedCheck {
+            Objects.requireNonNull(checkId);
+        }
+
+        @Override
+        public String localKey() {
+            return "check/" + checkId;
         }
     }
 

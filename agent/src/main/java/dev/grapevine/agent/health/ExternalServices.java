@@ -5,6 +5,7 @@ import dev.grapevine.agent.catalog.ExternalHosts;
 import dev.grapevine.agent.catalog.ExternalRecord;
 import dev.grapevine.agent.catalog.ExternalRecord.OfCheck;
 import dev.grapevine.agent.catalog.ExternalRecord.OfHost;
+import dev.grapevine.agent.catalog.ExternalRecord.OfRemovedCheck;
 import dev.grapevine.agent.catalog.ExternalRecord.OfResult;
 import dev.grapevine.agent.catalog.ExternalRecord.OfService;
 import dev.grapevine.agent.catalog.Writes;
@@ -15,6 +16,8 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Registers the services of hosts without an agent. With a data directory, a method returns once its change is on disk. */
 public final class ExternalServices {
@@ -47,7 +50,9 @@ public final class ExternalServices {
 
         // Checks before the service, so that it is never seen without them.
         List<ExternalRecord> records = new ArrayList<>(checks);
-        registration.toService().ifPresent(service -> records.add(new OfService(service)));
+        registration
+                .toService()
+                .ifPresent(service -> records.add(new OfService(service, idsFor(service.id(), checks))));
         // The host first, or a concurrent registration would remove the other records as leftovers.
         if (!isKnown || !Boolean.TRUE.equals(registration.skipNodeUpdate())) records.addFirst(registration.toHost());
         for (OfCheck check : checks)
@@ -76,6 +81,15 @@ public final class ExternalServices {
         writes.awaitFlush();
     }
 
+    /** Returns the ids of the checks that count for a service. */
+    private static List<String> idsFor(String serviceId, List<OfCheck> checks) {
+        return checks.stream()
+                .filter(check ->
+                        check.serviceId().isEmpty() || check.serviceId().equals(serviceId))
+                .map(check -> check.check().id())
+                .toList();
+    }
+
     private static boolean hasService(List<ExternalRecord> records, String id) {
         return records.stream()
                 .anyMatch(record -> record instanceof OfService found
@@ -89,13 +103,37 @@ public final class ExternalServices {
      * @param checkId empty for none
      */
     public void deregister(String host, String serviceId, String checkId) throws InterruptedException {
-        for (ExternalRecord record : select(hosts.recordsOf(host), serviceId, checkId))
-            Writes.await(hosts.remove(host, record));
+        for (Supplier<CompletableFuture<Void>> write : deregistration(hosts, host, serviceId, checkId))
+            Writes.await(write.get());
         writes.awaitFlush();
     }
 
+    /** Returns the writes of {@link #deregister} in their order, not yet started. */
+    static List<Supplier<CompletableFuture<Void>>> deregistration(
+            ExternalHosts hosts, String host, String serviceId, String checkId) {
+        List<ExternalRecord> records = hosts.recordsOf(host);
+        List<ExternalRecord> selected = select(records, serviceId, checkId);
+        Set<String> listed = new HashSet<>(); // by the services that stay
+        for (ExternalRecord record : records)
+            if (record instanceof OfService service && !selected.contains(service)) listed.addAll(service.checkIds());
+
+        List<Supplier<CompletableFuture<Void>>> steps = new ArrayList<>();
+        for (ExternalRecord record : selected)
+            if (record instanceof OfCheck check && listed.contains(check.check().id()))
+                steps.add(() -> hosts.put(host, new OfRemovedCheck(check.check().id())));
+            else steps.add(() -> hosts.remove(host, record));
+        // A check that is missing has no record, but is shown and so can be deregistered.
+        if (serviceId.isEmpty() && listed.contains(checkId) && selected.stream().noneMatch(OfCheck.class::isInstance))
+            steps.add(() -> hosts.put(host, new OfRemovedCheck(checkId)));
+        for (ExternalRecord record : records)
+            if (record instanceof OfRemovedCheck tombstone
+                    && !listed.contains(tombstone.checkId())
+                    && !selected.contains(record)) steps.add(() -> hosts.remove(host, record));
+        return steps;
+    }
+
     /** Returns the records to remove, in an order in which nothing is seen without its checks. */
-    static List<ExternalRecord> select(List<ExternalRecord> records, String serviceId, String checkId) {
+    private static List<ExternalRecord> select(List<ExternalRecord> records, String serviceId, String checkId) {
         boolean isWholeHost = serviceId.isEmpty() && checkId.isEmpty();
         Set<String> checkIds = new HashSet<>();
         if (serviceId.isEmpty()) checkIds.add(checkId);
@@ -107,6 +145,7 @@ public final class ExternalServices {
                 .filter(record -> isWholeHost
                         || switch (record) {
                             case OfHost host -> false;
+                            case OfRemovedCheck tombstone -> false;
                             case OfService service -> service.service().id().equals(serviceId);
                             case OfCheck check ->
                                 checkIds.contains(check.check().id());
@@ -116,6 +155,7 @@ public final class ExternalServices {
                     case OfHost host -> 0;
                     case OfService service -> 1;
                     case OfCheck check -> 2;
+                    case OfRemovedCheck tombstone -> 2;
                     case OfResult result -> 3;
                 }))
                 .toList();

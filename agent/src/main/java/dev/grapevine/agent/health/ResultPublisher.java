@@ -3,7 +3,6 @@ package dev.grapevine.agent.health;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.ExternalHosts;
-import dev.grapevine.agent.catalog.ExternalRecord;
 import dev.grapevine.agent.catalog.ExternalRecord.OfCheck;
 import dev.grapevine.agent.catalog.ExternalRecord.OfResult;
 import dev.grapevine.agent.catalog.ExternalRecord.OfResult.Outcome;
@@ -80,8 +79,7 @@ record ResultPublisher(Grapevine node, ExternalHosts hosts) {
 
     void deregister(String host, String serviceId) {
         LOG.info("deregistering service {} of {}: critical for too long", serviceId, host);
-        for (ExternalRecord record : ExternalServices.select(hosts.recordsOf(host), serviceId, ""))
-            warnOnFailure(host, hosts.remove(host, record));
+        ExternalServices.deregistration(hosts, host, serviceId, "").forEach(write -> warnOnFailure(host, write.get()));
     }
 
     private static void warnOnFailure(String host, CompletableFuture<Void> write) {

@@ -20,7 +20,7 @@ class ExternalRecordTest {
                 .expiry(Duration.ofMinutes(1))
                 .taggedAddresses(Map.of("wan", new Service.Endpoint("192.0.2.1", 0)));
         for (Service service : List.of(BARE, full)) {
-            ExternalRecord record = new ExternalRecord.OfService(service);
+            ExternalRecord record = new ExternalRecord.OfService(service, List.of("ping"));
             assertThat(Json.read(Json.write(record), ExternalRecord.class)).isEqualTo(record);
         }
     }
