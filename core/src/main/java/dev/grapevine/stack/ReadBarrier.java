@@ -23,22 +23,29 @@ import java.util.function.Predicate;
  * <p>All live members are asked, since a write may have reached only one. Calls that arrive during a round share the next.
  */
 public final class ReadBarrier {
-    /**
-     * Completes with true, or with a {@link TimedOut}.
-     *
-     * @param catchesUp false to wait only for responses from {@link StateReplica#minLiveMembers} members
-     */
-    public record Await(boolean catchesUp, long timeoutNanos) implements Command, StalenessTracker.Call {}
+    /** What a call waits for. */
+    public enum Goal {
+        /** Responses from {@link StateReplica#minLiveMembers} members. */
+        CONTACT,
+        /** The state of all members that respond, who must be a majority. */
+        MAJORITY_STATE,
+        /** The state of all members that respond, however few they are. */
+        REACHABLE_STATE
+    }
+
+    /** Completes with true, or with a {@link TimedOut}. */
+    public record Await(Goal goal, long timeoutNanos) implements Command, StalenessTracker.Call {}
 
     private static final long CHECK_NANOS = 5_000_000; // no input announces that state has arrived
     private static final long RETRY_NANOS = 250_000_000;
     private static final long STRAGGLER_NANOS = 2 * RETRY_NANOS; // after that, a majority is enough
+    private static final long SILENCE_NANOS = 4 * RETRY_NANOS; // after that, a minority is enough for REACHABLE_STATE
     private static final long ROUND_NANOS =
             8 * RETRY_NANOS; // then it starts over: a peer may have dropped what it reported
 
     private static final int MAX_NAMED_PEERS = 10;
 
-    private record Waiter(long id, boolean catchesUp, long deadlineNanos) {}
+    private record Waiter(long id, Goal goal, long deadlineNanos) {}
 
     private final StateReplica state;
     private final LongFunction<StalenessMessage> request;
@@ -69,7 +76,7 @@ public final class ReadBarrier {
     }
 
     void add(long id, Await call, long nowNanos) {
-        next.add(new Waiter(id, call.catchesUp, nowNanos + Math.clamp(call.timeoutNanos, 0, Long.MAX_VALUE / 4)));
+        next.add(new Waiter(id, call.goal, nowNanos + Math.clamp(call.timeoutNanos, 0, Long.MAX_VALUE / 4)));
         if (current.isEmpty()) nextDeadlineNanos = nowNanos;
     }
 
@@ -95,7 +102,17 @@ public final class ReadBarrier {
         minLive = state.minLiveMembers(peers.size() + 1, nowNanos);
         boolean hasContact = peers.size() + 1 - silent.size() >= minLive && !context.hasStartedInMinority();
         if (comparesState && obstacle.isEmpty()) caughtUpNanos = Math.min(startNanos, nowNanos);
-        complete(current, waiter -> waiter.catchesUp ? obstacle.isEmpty() : hasContact, true, effects);
+        boolean hasReachableState = missing.isEmpty()
+                && (nowNanos - startNanos >= SILENCE_NANOS || silent.stream().noneMatch(Member::isLive));
+        complete(
+                current,
+                waiter -> switch (waiter.goal) {
+                    case CONTACT -> hasContact;
+                    case MAJORITY_STATE -> obstacle.isEmpty();
+                    case REACHABLE_STATE -> obstacle.isEmpty() || hasReachableState;
+                },
+                true,
+                effects);
         if (current.isEmpty()) {
             nextDeadlineNanos = next.isEmpty() ? Long.MAX_VALUE : nowNanos;
             advance(context, effects);
@@ -125,7 +142,7 @@ public final class ReadBarrier {
     private void startRound(long nowNanos) {
         current.addAll(next);
         next.clear();
-        comparesState = current.stream().anyMatch(Waiter::catchesUp);
+        comparesState = current.stream().anyMatch(waiter -> waiter.goal != Goal.CONTACT);
         responded.clear();
         missing.clear();
         startNanos = Math.max(startNanos + 1, nowNanos);

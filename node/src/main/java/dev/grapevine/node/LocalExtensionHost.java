@@ -78,17 +78,22 @@ record LocalExtensionHost(
 
     @Override
     public CompletableFuture<Void> readBarrier(Duration timeout) {
-        return askMajority(true, timeout);
+        return ask(ReadBarrier.Goal.MAJORITY_STATE, "the wait for a majority", timeout);
+    }
+
+    @Override
+    public CompletableFuture<Void> catchUp(Duration timeout) {
+        return ask(ReadBarrier.Goal.REACHABLE_STATE, "catching up", timeout);
     }
 
     @Override
     public CompletableFuture<Void> contactMajority(Duration timeout) {
-        return askMajority(false, timeout);
+        return ask(ReadBarrier.Goal.CONTACT, "the wait for a majority", timeout);
     }
 
-    private CompletableFuture<Void> askMajority(boolean catchesUp, Duration timeout) {
-        return driver.command(new ReadBarrier.Await(catchesUp, Waits.toNanos(timeout)))
-                .thenAccept(result -> Waits.throwIfTimedOut(result, "the wait for a majority", timeout));
+    private CompletableFuture<Void> ask(ReadBarrier.Goal goal, String what, Duration timeout) {
+        return driver.command(new ReadBarrier.Await(goal, Waits.toNanos(timeout)))
+                .thenAccept(result -> Waits.throwIfTimedOut(result, what, timeout));
     }
 
     @Override

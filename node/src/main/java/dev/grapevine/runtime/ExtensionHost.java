@@ -77,6 +77,9 @@ public interface ExtensionHost {
     /** Completes when the node has all state that a majority had at this call, or fails with a {@code ClusterTimeoutException}. */
     CompletableFuture<Void> readBarrier(Duration timeout);
 
+    /** Like {@link #readBarrier}, but the members that respond within a second need not be a majority. */
+    CompletableFuture<Void> catchUp(Duration timeout);
+
     /** Completes when a majority has responded, not counting members that have failed one by one, or fails with a {@code ClusterTimeoutException}. */
     CompletableFuture<Void> contactMajority(Duration timeout);
 

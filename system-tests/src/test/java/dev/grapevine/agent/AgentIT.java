@@ -658,6 +658,43 @@ class AgentIT {
     }
 
     @Test
+    void anAgentThatIsCatchingUpDoesNotClaimToHaveDeletedAllThatMatches() throws Exception {
+        Agent a = start("a", Map.of());
+        try (Grapevine slow = Grapevine.builder("slow")
+                .stateBytesPerSecond(1_024)
+                .seeds(a.node().address().toString())
+                .start()) {
+            slow.initialSync().join();
+            awaitSuccess(a, "/v1/catalog/services?consistent");
+            // Each takes a minute to arrive, and backpressure holds up the later ones. So nothing waits for them.
+            var kv = slow.state().lwwMap("kv", Codec.BYTES);
+            for (int i = 0; i < 16; i++) kv.put("tree/" + i, new byte[64 << 10]);
+            awaitBody(a, "/v1/state", "last known to be current");
+
+            assertThat(deleteAllThatMatches(a, "")).allSatisfy(response -> {
+                assertThat(response.statusCode()).isEqualTo(500);
+                assertThat(response.body()).contains("?stale");
+            });
+            assertThat(deleteAllThatMatches(a, "stale")).allMatch(response -> response.statusCode() == 200);
+            slow.kill();
+            put(a, "/v1/catalog/deregister", "{\"Node\": \"rds\"}"); // what only a silent member has is excused
+            a.node().kill(); // nobody is left to drain to
+        }
+    }
+
+    private List<HttpResponse<String>> deleteAllThatMatches(Agent agent, String query) {
+        return Stream.of(
+                        request(agent, "/v1/kv/tree/?recurse&" + query).DELETE(),
+                        request(agent, "/v1/catalog/deregister?" + query)
+                                .PUT(BodyPublishers.ofString("{\"Node\": \"rds\"}")))
+                .map(request -> http.sendAsync(request.build(), BodyHandlers.ofString()))
+                .toList()
+                .stream()
+                .map(CompletableFuture::join)
+                .toList();
+    }
+
+    @Test
     void aDualStackMemberIsFoundInBothFamilies() throws Exception {
         assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "needs IPv6");
         String loopback =

@@ -49,6 +49,17 @@ class ReadBarrierTest {
         assertThat(map(cluster, 0).get("k")).contains("new");
     }
 
+    @GrapevineTest(nodes = 5, seeds = 2)
+    void aMinorityCatchesUpWithThoseThatRespond(SimulatedCluster cluster) {
+        cluster.partition(0, 1);
+        for (int i = 0; i < 20; i++) { // before and after the others are declared failed
+            map(cluster, 1).put("k", "v" + i).join();
+            ExtensionHost.of(cluster.node(0)).catchUp(Duration.ofSeconds(3)).join();
+            assertThat(map(cluster, 0).get("k")).contains("v" + i);
+            cluster.runFor(Duration.ofSeconds(2));
+        }
+    }
+
     @GrapevineTest(nodes = 5, seeds = 1)
     void membersThatFailOneByOneDoNotCostTheMajorityForWrites(SimulatedCluster cluster) {
         for (int i = 4; i >= 2; i--) {

@@ -20,6 +20,8 @@ final class Consistency {
     // the data.
     private static final Duration HOLD_CHECK_INTERVAL = Duration.ofMillis(100);
     private static final int HOLD_CHECKS = 20;
+    // Longer than it takes to find that the others are silent: the rest of a round that is under way, and a second.
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
     private static final String NO_LEADER = "No cluster leader: "; // clients retry on these words
 
     private final Catalog catalog;
@@ -66,6 +68,24 @@ final class Consistency {
     void beforeWrite() throws InterruptedException {
         if (isConsistent) catchUp();
         else if (!allowsStale) await(catalog.majority().confirm(Duration.ZERO));
+    }
+
+    /**
+     * Fetches the writes of the members that respond, since a delete of all that matches covers only what this agent knows.
+     *
+     * @throws HttpException 500 if they do not arrive in time
+     */
+    void beforeDeleteOfAllMatches() throws InterruptedException {
+        if (allowsStale) return;
+        try {
+            ExtensionHost.of(catalog.node()).catchUp(CATCH_UP_TIMEOUT).get();
+        } catch (ExecutionException e) {
+            throw new HttpException(
+                    500,
+                    "nothing was deleted: "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage()
+                            + ". Try again, or add ?stale to delete only what this agent knows");
+        }
     }
 
     private NodeHealth health() {

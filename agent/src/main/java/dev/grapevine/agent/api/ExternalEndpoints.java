@@ -73,10 +73,11 @@ record ExternalEndpoints(Catalog catalog, ExternalServices external, AgentEndpoi
         requireWritable(target.datacenter());
         String serviceId = Objects.requireNonNullElse(target.serviceId(), "");
         String checkId = Objects.requireNonNullElse(target.checkId(), "");
-        catalog.majority().tryCatchUp();
         Optional<Member> member = catalog.host(name).map(Host::member);
-        if (member.isEmpty()) external.deregister(name, serviceId, checkId);
-        else if (serviceId.isEmpty() && checkId.isEmpty())
+        if (member.isEmpty()) {
+            new Consistency(catalog, request).beforeDeleteOfAllMatches();
+            external.deregister(name, serviceId, checkId);
+        } else if (serviceId.isEmpty() && checkId.isEmpty())
             agent.removeNode(member.get().name(), request);
         else
             throw new HttpException(

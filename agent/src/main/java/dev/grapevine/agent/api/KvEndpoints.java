@@ -118,8 +118,9 @@ final class KvEndpoints {
     Response delete(Request request) throws ExecutionException, InterruptedException, TimeoutException {
         rejectConsensusOptions(request);
         if (!request.has("recurse")) requireKey(request.pathParam());
-        new Consistency(catalog, request).beforeWrite();
-        if (request.has("recurse")) catalog.majority().tryCatchUp();
+        Consistency consistency = new Consistency(catalog, request);
+        consistency.beforeWrite();
+        if (request.has("recurse")) consistency.beforeDeleteOfAllMatches();
         Set<String> keys = request.has("recurse") ? map.keys(request.pathParam()) : Set.of(request.pathParam());
         if (keys.size() > 1) trees.delete(request.pathParam(), keys);
         else

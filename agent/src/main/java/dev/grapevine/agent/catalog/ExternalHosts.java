@@ -89,6 +89,11 @@ public final class ExternalHosts {
                 records.getOrDefault(ExternalRecord.prefix(host), Map.of()).values());
     }
 
+    /** Reads the records of a host from the replica now, since the listener tells of a change a moment later. */
+    public void reload(String host) {
+        map.keys(ExternalRecord.prefix(host)).forEach(this::refresh);
+    }
+
     /** Returns a number that changes with each record. */
     public long version() {
         return version;

@@ -19,7 +19,6 @@ public final class Majority {
     /** How long a majority may take to respond. */
     public static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration TICK = Duration.ofSeconds(1);
     // A confirmation lasts in proportion to its cost, so an agent asks 4 members a second when idle, and at most 100.
     private static final Duration IDLE_AGE_PER_MEMBER = Duration.ofMillis(250);
@@ -99,14 +98,5 @@ public final class Majority {
     /** Returns the time since this agent is known to have had the majority's state. */
     public Duration staleness(NodeHealth health) {
         return isLost ? Collections.max(List.of(health.staleness(), age(last))) : health.staleness();
-    }
-
-    /** Tries to get the other members' latest writes, since a delete of all that matches covers only what this agent knows. */
-    public void tryCatchUp() {
-        if (!isLost)
-            ExtensionHost.of(node)
-                    .readBarrier(CATCH_UP_TIMEOUT)
-                    .exceptionally(error -> null)
-                    .join();
     }
 }

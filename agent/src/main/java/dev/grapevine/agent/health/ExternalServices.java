@@ -103,6 +103,7 @@ public final class ExternalServices {
      * @param checkId empty for none
      */
     public void deregister(String host, String serviceId, String checkId) throws InterruptedException {
+        hosts.reload(host);
         for (Supplier<CompletableFuture<Void>> write : deregistration(hosts, host, serviceId, checkId))
             Writes.await(write.get());
         writes.awaitFlush();
