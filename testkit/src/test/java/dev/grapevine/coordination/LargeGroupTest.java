@@ -70,6 +70,8 @@ class LargeGroupTest {
     @Tag("slow")
     void jobsThatOnlyTwoMembersHaveRunOnTimeAndFailOver(SimulatedCluster cluster) {
         Groups.start(cluster);
+        // So that both windows begin between two occurrences. A run starts a few milliseconds after its time.
+        cluster.runFor(ofMillis(600 - cluster.now().toMillis() % 500));
         Map<String, Integer> runs = new TreeMap<>();
         for (int member : List.of(7, 8))
             for (String job : List.of("a", "b", "c", "d", "e", "f"))
