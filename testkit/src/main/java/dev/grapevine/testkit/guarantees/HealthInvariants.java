@@ -258,6 +258,8 @@ final class HealthInvariants {
                     .filter(kind -> kind != Kind.DEFINITIONS_DIFFER || !RateLimitWorkload.mayDiffer(history, at))
                     .filter(kind -> kind != Kind.JOB_FAILING || !isCostOfStop(alarms.fact()))
                     .filter(kind -> kind != Kind.JOB_FAILING || !namesOldFailure(history, alarms))
+                    // A jump is over at once, but the clock stays wrong, and so do the times of jobs.
+                    .filter(kind -> kind != Kind.JOB_OVERDUE || !JobInvariants.hadWrongClock(history, at, at))
                     .filter(kind -> !isDueToPodsThatAreDown(history, instance, kind, at))
                     .filter(kind -> kind != Kind.COLLECTION_FULL || !ExpiryInvariants.isCacheFull(history, at, at))
                     // A few large values take longer than the limit for lagging at that rate, so the lag is real.

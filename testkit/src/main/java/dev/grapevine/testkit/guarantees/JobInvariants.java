@@ -124,6 +124,11 @@ final class JobInvariants {
                 .orElse(0);
     }
 
+    /** Returns whether some machine's clock was wrong at some time in this period. */
+    static boolean hadWrongClock(History history, double from, double to) {
+        return wrongClockPeriods(history, 0).stream().anyMatch(clock -> clock.period.overlaps(from, to));
+    }
+
     private record WrongClock(int machine, Period period) {}
 
     /** A jump counts for ever, unless the next jump of that process undoes it. */

@@ -127,6 +127,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** One of two clocks is eight minutes behind, and so are the jobs. Ten minutes after the jump, that is still so. */
+    @Test
+    @Tag("nightly")
+    void jobsThatALastingWrongClockDelaysAreNoFalseAlarm() {
+        new Checker()
+                .replay(
+                        "seed=1799032296155 members=2 jobs staggered-start kubernetes arbiter clock-jump(3.261,838.14,2)")
+                .assertPassed();
+    }
+
     /** An empty cluster splits. One node makes the first write before it notices, and is stopped. Then the other writes. */
     @Test
     void sidesThatPartAtTheFirstWriteMayBecomeTwoInstallations() {
