@@ -292,6 +292,12 @@ final class HealthInvariants {
 
     /** A pod that takes long to restart stays listed, so the others cannot know that they are not cut off from it. */
     private static boolean isDueToPodsThatAreDown(History history, Instance node, Kind kind, double at) {
+        // That report outlasts the waits that have timed out in the minority.
+        if (kind == Kind.REPLICATION_FAILING)
+            return history.calls(LedgerWorkload.Await.class).stream()
+                    .filter(wait -> wait.caller() == node && wait.failure().isPresent())
+                    .filter(wait -> wait.endedAt() > at - AFTERMATH && wait.endedAt() <= at)
+                    .anyMatch(wait -> isDueToPodsThatAreDown(history, node, Kind.QUORUM_LOST, wait.endedAt()));
         if (kind != Kind.ISOLATED && kind != Kind.STATE_LAGGING && kind != Kind.QUORUM_LOST) return false;
         Map<String, Instance> latest = new HashMap<>();
         Set<String> restarted = new HashSet<>();

@@ -137,6 +137,15 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Two of three pods are down for 105 s. The survivor's waits time out, and it still reports that when they return. */
+    @Test
+    @Tag("nightly")
+    void waitsThatHaveJustTimedOutInAMinorityAreNoFalseAlarm() {
+        new Checker()
+                .replay("seed=1799032299462 members=3 ledger kubernetes arbiter mass-crash(1.687,105,2)")
+                .assertPassed();
+    }
+
     /** An empty cluster splits. One node makes the first write before it notices, and is stopped. Then the other writes. */
     @Test
     void sidesThatPartAtTheFirstWriteMayBecomeTwoInstallations() {
