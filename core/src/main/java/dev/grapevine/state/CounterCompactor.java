@@ -131,9 +131,9 @@ final class CounterCompactor {
                     || views.stream().anyMatch(CounterState::hasLines)) crowded.add(namespace);
             else crowded.remove(namespace);
             if (views.stream().anyMatch(CounterState::hasLines) && CounterDeletes.hasCounter(namespace, store))
-                for (CounterState view : views) corrections.add(view.without(run -> CounterDeletes.hasRun(run, store)));
+                for (CounterState view : views) corrections.add(view.without(this::isDeleted));
             List<Compaction> own = views.stream()
-                    .map(view -> view.compact(this::isRunning, store.checkpoints, context.limits))
+                    .map(view -> view.compact(this::isRunning, this::isDeleted, store.checkpoints, context.limits))
                     .filter(step -> !step.isEmpty() && !isBeyondGap(step.base()))
                     .toList();
             if (!steps.addAll(own)) remaining.remove();
@@ -149,6 +149,10 @@ final class CounterCompactor {
     /** Returns whether a run has an update that may not be complete before the horizon moves. */
     private boolean isBeyondGap(@Nullable CounterRun run) {
         return run != null && !store.hasSeen(store.entryOf(run.key()).context().filter(store.logs::hasEnded));
+    }
+
+    private boolean isDeleted(long run) {
+        return CounterDeletes.hasRun(run, store);
     }
 
     private boolean isRunning(Origin origin) {
@@ -201,7 +205,8 @@ final class CounterCompactor {
             if (base != null && !store.hasSeen(store.entryOf(base.key()).context())) continue;
             if (base != null) CoverageProbe.COUNTER_FOLDED.hit();
             for (StateKey key : step.deleted()) store.remove(origin, key, null);
-            if (base != null) base.write(store, origin, CounterRun.valueOf(step.ledger()));
+            if (base != null && base.first() == null) base.replace(store, origin, context.clock.wallMillis());
+            else if (base != null) base.write(store, origin, CounterRun.valueOf(step.ledger()));
             context.onLocalWrite(origin);
         }
     }

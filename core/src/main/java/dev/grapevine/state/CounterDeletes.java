@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers which runs of a counter the application has deleted, as deletes in a hidden LWW map. Members that are apart may
- * meanwhile fold those runs into an older entry which the deleting member lacks, and their lines must not count.
+ * meanwhile fold those runs into an older entry which the deleting member lacks, or other runs into an entry which it has deleted. In
+ * both cases, a line counts unless its run is named here.
  */
 final class CounterDeletes {
     private static final String COUNTERS = Namespaces.lwwMap("grapevine/deleted-counters");

@@ -74,6 +74,19 @@ final class CounterLedger {
                 : line);
     }
 
+    /**
+     * Returns the lines that outlast a delete of this ledger's entry: those of runs which no delete has named. The deleting
+     * member had all that was folded before the horizon, perhaps only in its sum, which has no names.
+     */
+    CounterLedger survivors(LongPredicate isDeleted, long horizonMillis) {
+        CounterLedger survivors = new CounterLedger();
+        lines.forEach((run, line) -> {
+            if (!line.isDeleted && line.firstFoldedMillis >= horizonMillis && !isDeleted.test(run))
+                survivors.lines.put(run, line);
+        });
+        return survivors;
+    }
+
     void join(CounterLedger other) {
         if (other.watermark == watermark) sum = sum.max(other.sum);
         else if (other.watermark > watermark) sum = other.sum;

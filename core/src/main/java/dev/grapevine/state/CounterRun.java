@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * {@link CounterLedger}.
  *
  * @param timestamp of the start, in milliseconds of a hybrid logical clock
+ * @param isExpired whether this node has seen the deadline pass
  * @param first null if the entry was deleted
  * @param ledger the runs that were folded into this entry; null for none
  */
@@ -28,6 +29,7 @@ record CounterRun(
         long timestamp,
         long id,
         long deadlineMillis,
+        boolean isExpired,
         @Nullable Sibling first,
         CounterTotals totals,
         @Nullable CounterLedger ledger) {
@@ -38,9 +40,9 @@ record CounterRun(
     private static final byte LEDGER = 2;
     private static final int RADIX = 36;
 
-    /** Returns the key of the run whose first write will have this dot. */
-    static StateKey newKey(String namespace, long timestamp, Origin origin, long version) {
-        long id = Hash.join(origin.hash(), version) >>> 8;
+    /** Returns the key of the run that the next write of this origin begins. */
+    static StateKey newKey(String namespace, long timestamp, Origin origin, StateStore store) {
+        long id = Hash.join(origin.hash(), store.visibleVersion(origin) + 1) >>> 8;
         return StateKey.shared(namespace, "\0" + Long.toString(timestamp, RADIX) + "." + Long.toString(id, RADIX));
     }
 
@@ -61,7 +63,7 @@ record CounterRun(
                 else ledger.join(CounterLedger.read(from));
             }
             return new CounterRun(
-                    key, timestamp, id, entry.latest().deadlineMillis(), find(entry, FIRST), totals, ledger);
+                    key, timestamp, id, entry.latest().deadlineMillis(), !entry.hasValue(), find(entry, FIRST), totals, ledger);
         } catch (MalformedPacketException | NumberFormatException e) {
             return null;
         }
@@ -108,6 +110,12 @@ record CounterRun(
         out.u8(kind);
         body.accept(out);
         return Value.of(out.toByteArray());
+    }
+
+    /** Begins an empty run in the place of this deleted one. */
+    void replace(StateStore store, Origin localOrigin, long nowMillis) {
+        StateKey next = newKey(key.namespace(), Math.clamp(nowMillis, 1, MAX_TIMESTAMP), localOrigin, store);
+        store.put(localOrigin, next, null, firstValue(0), 0, deadlineMillis);
     }
 
     /** Replaces all values but the first, and returns the version. */

@@ -28,7 +28,10 @@ public final class CounterState {
     /** Maximum magnitude of one increment. */
     public static final long MAX_DELTA = 1L << 40;
 
-    /** A step of compaction: entries to delete, and perhaps a new ledger for the entry of {@code base}. */
+    /**
+     * A step of compaction: entries to delete, and perhaps a new ledger for the entry of {@code base}. A base that is deleted
+     * itself is only replaced by an empty run, which takes the ledger in the next step.
+     */
     record Compaction(List<StateKey> deleted, @Nullable CounterRun base, CounterLedger ledger) {
         boolean isEmpty() {
             return deleted.isEmpty() && base == null;
@@ -173,19 +176,29 @@ public final class CounterState {
      * replaces the deleted entries.
      *
      * @param isRunning whether the process of an origin is live
+     * @param isDeleted whether the application has deleted a run
      */
-    Compaction compact(Predicate<Origin> isRunning, Checkpoints checkpoints, Limits limits) {
+    Compaction compact(Predicate<Origin> isRunning, LongPredicate isDeleted, Checkpoints checkpoints, Limits limits) {
         // The oldest, so that no two members fold two entries into each other.
         CounterRun base = undeleted.isEmpty() ? null : undeleted.getFirst();
+        long horizonMillis = Horizon.millisOf(checkpoints.horizon().checkpoint());
+        CounterLedger next = new CounterLedger();
+        next.join(ledger);
+        // A delete removes only the runs that it names. Others may have been folded into its entries before it arrived.
+        for (CounterRun run : revived)
+            if (run.ledger() != null && !run.isExpired()) next.join(run.ledger().survivors(isDeleted, horizonMillis));
+        if (!next.isSameAs(ledger)) {
+            if (base != null && open.contains(base)) next.add(base.id(), Horizon.millisOf(checkpoints.newest()), base.totals());
+            return new Compaction(List.of(), base == null ? revived.getFirst() : base, next);
+        }
+
         boolean isStored = ledger.isSameAs(base == null || base.ledger() == null ? new CounterLedger() : base.ledger());
         List<CounterRun> others = new ArrayList<>(folded);
         others.remove(base);
         List<StateKey> deleted = Stream.concat(revived.stream(), isStored ? others.stream() : Stream.empty())
                 .map(CounterRun::key)
                 .toList();
-        CounterLedger next = new CounterLedger();
-        next.join(ledger);
-        next.sumUp(Horizon.millisOf(checkpoints.horizon().checkpoint()), others);
+        next.sumUp(horizonMillis, others);
         List<CounterRun> ended = ended(isRunning);
         if (!limits.isReached(Limit.COUNTER_RUNS, ended.size())) ended.clear();
         if (base == null || ended.isEmpty() && isStored && next.isSameAs(ledger))

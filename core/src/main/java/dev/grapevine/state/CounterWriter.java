@@ -66,7 +66,7 @@ final class CounterWriter {
             deadline = view.deadlineMillis;
         }
         Origin origin = context.sharedOrigin;
-        StateKey key = CounterRun.newKey(namespace, timestamp, origin, store.visibleVersion(origin) + 1);
+        StateKey key = CounterRun.newKey(namespace, timestamp, origin, store);
         Value value = CounterRun.firstValue(increment.delta());
         if (!isAccepted) quotas.require(key, StateUsage.bytes(key, value.size(), deadline != 0));
         return new LocalWrite(key, origin, store.put(origin, key, null, value, 0, deadline));

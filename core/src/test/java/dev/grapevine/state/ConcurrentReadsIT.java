@@ -71,13 +71,13 @@ class ConcurrentReadsIT {
                 generation -> {
                     store.put(
                             WRITER,
-                            CounterRun.newKey("chits", generation, WRITER, generation),
+                            CounterRun.newKey("chits", generation, WRITER, store),
                             null,
                             CounterRun.firstValue(1),
                             0);
                     CounterState.Compaction step = CounterState.of(CounterState.entries(store, "chits"))
                             .getFirst()
-                            .compact(origin -> false, store.checkpoints, Limits.DEFAULT);
+                            .compact(origin -> false, run -> false, store.checkpoints, Limits.DEFAULT);
                     step.deleted().forEach(this::drop);
                     CounterRun base = step.base();
                     if (base != null) base.write(store, WRITER, CounterRun.valueOf(step.ledger()));

@@ -17,6 +17,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The members fold the ended runs of a counter while it is changed and deleted. Each change adds another power of four,
@@ -62,6 +64,49 @@ class CounterScopeTest {
 
         assertThat(search.schedules()).isGreaterThan(100);
         assertThat(search.reached()).contains(CoverageProbe.COUNTER_FOLDED);
+    }
+
+    /** A push can overtake its writer's earlier updates. So the majority folds a change into a run that it does not know is deleted. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aChangeThatOvertakesTheDeleteBeforeItCounts(boolean isChangedMeanwhile) {
+        World world = new World(new ThreeReplicas(new Limits(Map.of(Limit.COUNTER_RUNS, 2))), 0);
+        var net = world.replicas.net;
+        world.replicas.checkAlways(world::countsNothingTwice);
+        for (int node : ALL) {
+            world.add(node);
+            net.run(5 * SECOND);
+        }
+        net.partition(0, 0, 1);
+        net.run(SECOND);
+        world.delete(2);
+        net.run(5 * SECOND);
+
+        net.intercept(arrival -> {});
+        net.heal();
+        net.run(SECOND);
+        net.intercept(arrival -> {
+            if (arrival.from() != 2
+                    || arrival.message().get() instanceof StateMessage.Stamped(var at, StateMessage.Delta push)
+                            && push.pullId() == 0) arrival.deliver().run();
+        });
+        world.add(2);
+        net.run(SECOND / 10);
+        assertThat(world.value(0)).as("the change without the delete").isEqualTo(world.made);
+
+        long folds = CoverageProbe.COUNTER_FOLDED.hits();
+        net.partition(0, 0, 1);
+        net.intercept(arrival -> arrival.deliver().run());
+        net.run(10 * SECOND);
+        assertThat(CoverageProbe.COUNTER_FOLDED.hits()).isGreaterThan(folds);
+        if (isChangedMeanwhile) world.add(2);
+        net.heal();
+        net.run(35 * SECOND);
+
+        world.requireExactValues();
+        world.delete(1);
+        net.run(35 * SECOND);
+        assertThat(CounterState.entries(world.replicas.store(0), Namespaces.counter(COUNTER))).isEmpty();
     }
 
     private static final class World {
