@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,12 +129,20 @@ final class CounterCompactor {
             Map<StateKey, Entry> entries = CounterState.entries(store, namespace);
             List<CounterState> views = CounterState.of(entries);
             if (entries.size() >= context.limits.get(Limit.COUNTER_RUNS)
-                    || views.stream().anyMatch(CounterState::hasLines)) crowded.add(namespace);
+                    || views.stream()
+                            .anyMatch(view ->
+                                    view.hasLines() || !view.revivedLedgers().isEmpty())) crowded.add(namespace);
             else crowded.remove(namespace);
-            if (views.stream().anyMatch(CounterState::hasLines) && CounterDeletes.hasCounter(namespace, store))
-                for (CounterState view : views) corrections.add(view.without(this::isDeleted));
+            boolean hasDelete = CounterDeletes.hasCounter(namespace, store);
+            LongPredicate isNamed = run -> CounterDeletes.hasRun(run, store);
+            if (hasDelete && views.stream().anyMatch(CounterState::hasLines))
+                for (CounterState view : views) corrections.add(view.without(isNamed));
+            // A delete's names precede its tombstones. If they are missing without a gap, the horizon has passed, and
+            // no line survives.
+            LongPredicate isDeleted = hasDelete ? isNamed : run -> true;
             List<Compaction> own = views.stream()
-                    .map(view -> view.compact(this::isRunning, this::isDeleted, store.checkpoints, context.limits))
+                    .filter(view -> hasDelete || view.revivedLedgers().stream().allMatch(this::hasSeenAllOf))
+                    .map(view -> view.compact(this::isRunning, isDeleted, store.checkpoints, context.limits))
                     .filter(step -> !step.isEmpty() && !isBeyondGap(step.base()))
                     .toList();
             if (!steps.addAll(own)) remaining.remove();
@@ -148,11 +157,13 @@ final class CounterCompactor {
 
     /** Returns whether a run has an update that may not be complete before the horizon moves. */
     private boolean isBeyondGap(@Nullable CounterRun run) {
-        return run != null && !store.hasSeen(store.entryOf(run.key()).context().filter(store.logs::hasEnded));
+        return run != null
+                && run.first() != null
+                && !store.hasSeen(store.entryOf(run.key()).context().filter(store.logs::hasEnded));
     }
 
-    private boolean isDeleted(long run) {
-        return CounterDeletes.hasRun(run, store);
+    private boolean hasSeenAllOf(CounterRun run) {
+        return store.hasSeen(store.entryOf(run.key()).context());
     }
 
     private boolean isRunning(Origin origin) {
@@ -202,7 +213,7 @@ final class CounterCompactor {
         for (Compaction step : steps) {
             CounterRun base = step.base();
             // An interrupted reconciliation may have brought the ledger without the deletes that preceded it.
-            if (base != null && !store.hasSeen(store.entryOf(base.key()).context())) continue;
+            if (base != null && base.first() != null && !hasSeenAllOf(base)) continue;
             if (base != null) CoverageProbe.COUNTER_FOLDED.hit();
             for (StateKey key : step.deleted()) store.remove(origin, key, null);
             if (base != null && base.first() == null) base.replace(store, origin, context.clock.wallMillis());

@@ -1,6 +1,7 @@
 package dev.grapevine.state;
 
-import java.util.Collection;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,14 @@ final class CounterDeletes {
         return StateKey.shared(RUNS, Long.toString(run, Character.MAX_RADIX));
     }
 
-    static void add(String namespace, Collection<Long> runs, ReplicaContext context) {
+    /** Names every run of a counter that this node knows of, also from a tombstone or a line, whether it counts now or not. */
+    static void add(String namespace, ReplicaContext context) {
+        Set<Long> runs = new TreeSet<>();
+        Namespaces.forEachEntry(context.store, namespace, (key, entry) -> {
+            if (CounterRun.idOf(key) >= 0) runs.add(CounterRun.idOf(key));
+            CounterRun run = CounterRun.of(key, entry);
+            if (run != null && run.ledger() != null) runs.addAll(run.ledger().runs());
+        });
         if (runs.isEmpty()) return;
         long timestamp = context.clock.next(0);
         for (long run : runs) context.store.put(context.sharedOrigin, keyOf(run), null, Value.DELETED, timestamp);

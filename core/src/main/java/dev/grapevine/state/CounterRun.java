@@ -48,12 +48,11 @@ record CounterRun(
 
     /** Decodes an entry; null if it has no value, or an invalid one from a peer. */
     static @Nullable CounterRun of(StateKey key, Entry entry) {
-        int dot = key.name().indexOf('.');
-        if (!key.name().startsWith("\0") || dot < 0 || entry.isTombstone()) return null;
+        long id = idOf(key);
+        if (id < 0 || entry.isTombstone()) return null;
         try {
-            long timestamp = Long.parseLong(key.name(), 1, dot, RADIX);
-            long id = Long.parseLong(key.name(), dot + 1, key.name().length(), RADIX);
-            if (timestamp <= 0 || timestamp > MAX_TIMESTAMP || id < 0) return null;
+            long timestamp = Long.parseLong(key.name(), 1, key.name().indexOf('.'), RADIX);
+            if (timestamp <= 0 || timestamp > MAX_TIMESTAMP) return null;
             CounterTotals totals = CounterTotals.NONE;
             CounterLedger ledger = null;
             for (Sibling sibling : entry.siblings()) {
@@ -63,9 +62,27 @@ record CounterRun(
                 else ledger.join(CounterLedger.read(from));
             }
             return new CounterRun(
-                    key, timestamp, id, entry.latest().deadlineMillis(), !entry.hasValue(), find(entry, FIRST), totals, ledger);
+                    key,
+                    timestamp,
+                    id,
+                    entry.latest().deadlineMillis(),
+                    !entry.hasValue(),
+                    find(entry, FIRST),
+                    totals,
+                    ledger);
         } catch (MalformedPacketException | NumberFormatException e) {
             return null;
+        }
+    }
+
+    /** Returns the id in a key; a negative number if it has none. */
+    static long idOf(StateKey key) {
+        int dot = key.name().indexOf('.');
+        if (!key.name().startsWith("\0") || dot < 0) return -1;
+        try {
+            return Long.parseLong(key.name(), dot + 1, key.name().length(), RADIX);
+        } catch (NumberFormatException e) {
+            return -1;
         }
     }
 

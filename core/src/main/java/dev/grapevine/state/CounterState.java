@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -139,11 +138,9 @@ public final class CounterState {
         return ledger.exceedsSumOf(later);
     }
 
-    /** Returns the ids of the runs that count, except those in the sum. */
-    Set<Long> runs() {
-        Set<Long> ids = new TreeSet<>(ledger.runs());
-        for (CounterRun run : open) ids.add(run.id());
-        return ids;
+    /** Returns the deleted entries into which runs were folded meanwhile. */
+    List<CounterRun> revivedLedgers() {
+        return revived.stream().filter(run -> run.ledger() != null).toList();
     }
 
     /** Returns the step that takes these runs out of the ledger; it is empty if the ledger counts none of them. */
@@ -188,7 +185,8 @@ public final class CounterState {
         for (CounterRun run : revived)
             if (run.ledger() != null && !run.isExpired()) next.join(run.ledger().survivors(isDeleted, horizonMillis));
         if (!next.isSameAs(ledger)) {
-            if (base != null && open.contains(base)) next.add(base.id(), Horizon.millisOf(checkpoints.newest()), base.totals());
+            if (base != null && open.contains(base))
+                next.add(base.id(), Horizon.millisOf(checkpoints.newest()), base.totals());
             return new Compaction(List.of(), base == null ? revived.getFirst() : base, next);
         }
 

@@ -100,8 +100,7 @@ final class CounterWriter {
     /** Deletes all entries in the collection of this key. */
     LocalWrite delete(StateKey counter) {
         Map<StateKey, Entry> entries = CounterState.entries(store, counter.namespace());
-        for (CounterState view : CounterState.of(entries))
-            CounterDeletes.add(counter.namespace(), view.runs(), context);
+        CounterDeletes.add(counter.namespace(), context);
         long version = 0;
         for (StateKey key : entries.keySet()) version = store.remove(context.sharedOrigin, key, null);
         return new LocalWrite(counter, context.sharedOrigin, version);

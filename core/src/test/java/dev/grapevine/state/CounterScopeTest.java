@@ -66,10 +66,41 @@ class CounterScopeTest {
         assertThat(search.reached()).contains(CoverageProbe.COUNTER_FOLDED);
     }
 
-    /** A push can overtake its writer's earlier updates. So the majority folds a change into a run that it does not know is deleted. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aChangeThatOvertakesTheDeleteBeforeItCounts(boolean isChangedMeanwhile) {
+        World world = foldIntoADeletedRun();
+        if (isChangedMeanwhile) world.add(2);
+        world.replicas.net.heal();
+        world.replicas.net.run(35 * SECOND);
+        world.requireExactValues();
+
+        world.delete(1);
+        world.replicas.net.run(35 * SECOND);
+        assertThat(world.entries(0)).isEmpty();
+    }
+
+    @Test
+    void aSecondDeleteRemovesAChangeThatHasOutlastedTheFirst() {
+        World world = foldIntoADeletedRun();
+        var net = world.replicas.net;
+        net.heal();
+        assertThat(net.runUntil(() -> world.value(0) == 0 && world.value(2) == 0, 35 * SECOND))
+                .as("the change is only in the ledger of the deleted run")
+                .isTrue();
+        net.partition(0, 0, 1);
+        world.delete(2);
+        world.deleted = world.made;
+        net.run(10 * SECOND);
+        assertThat(world.value(0)).as("the majority has kept it").isPositive();
+        net.heal();
+        net.run(35 * SECOND);
+
+        world.requireExactValues();
+    }
+
+    /** A push can overtake its writer's earlier updates. So the majority folds a change of n2 into a run that n2 has deleted before. */
+    private static World foldIntoADeletedRun() {
         World world = new World(new ThreeReplicas(new Limits(Map.of(Limit.COUNTER_RUNS, 2))), 0);
         var net = world.replicas.net;
         world.replicas.checkAlways(world::countsNothingTwice);
@@ -99,14 +130,7 @@ class CounterScopeTest {
         net.intercept(arrival -> arrival.deliver().run());
         net.run(10 * SECOND);
         assertThat(CoverageProbe.COUNTER_FOLDED.hits()).isGreaterThan(folds);
-        if (isChangedMeanwhile) world.add(2);
-        net.heal();
-        net.run(35 * SECOND);
-
-        world.requireExactValues();
-        world.delete(1);
-        net.run(35 * SECOND);
-        assertThat(CounterState.entries(world.replicas.store(0), Namespaces.counter(COUNTER))).isEmpty();
+        return world;
     }
 
     private static final class World {
@@ -196,6 +220,10 @@ class CounterScopeTest {
             if (hash == checkedHashes[node]) return; // reading a counter takes longer than most inputs
             checkedHashes[node] = hash;
             require((value(node) & ~made) == 0, node, "counts a change twice");
+        }
+
+        Map<StateKey, Entry> entries(int node) {
+            return CounterState.entries(replicas.store(node), Namespaces.counter(COUNTER));
         }
 
         long value(int node) {
