@@ -92,6 +92,7 @@ public final class ExternalHosts {
     /** Reads the records of a host from the replica now, since the listener tells of a change a moment later. */
     public void reload(String host) {
         map.keys(ExternalRecord.prefix(host)).forEach(this::refresh);
+        forgetDeleted(ExternalRecord.prefix(host));
     }
 
     /** Returns a number that changes with each record. */
@@ -183,9 +184,21 @@ public final class ExternalHosts {
     public void reevaluate() {
         List<String> prefixes;
         synchronized (this) {
-            prefixes = List.copyOf(hosts.keySet());
+            prefixes = List.copyOf(records.keySet());
         }
-        prefixes.forEach(this::rebuild);
+        for (String prefix : prefixes) {
+            forgetDeleted(prefix);
+            rebuild(prefix);
+        }
+    }
+
+    /** The listener hears nothing of a key that came and went, but a read in between may have found it. */
+    private void forgetDeleted(String prefix) {
+        List<String> keys;
+        synchronized (this) {
+            keys = List.copyOf(records.getOrDefault(prefix, Map.of()).keySet());
+        }
+        for (String key : keys) if (!map.asMap().containsKey(key)) refresh(key);
     }
 
     /** Returns every agent's result of each check of a host. */
