@@ -78,8 +78,8 @@ public interface Topic<T> {
 
         /**
          * Returns how many live members have acknowledged this message so far. The first call requests the
-         * acknowledgements. A member acknowledges once the message is queued for its subscribers; one that lost it never
-         * does. Fails with {@link RejectedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages
+         * acknowledgements. A member acknowledges once it has received the message, and never if it gave it up. That does not
+         * mean that a listener has run: one whose queue overflows gets {@link Topic#onLost} instead. Fails with {@link RejectedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages
          * are not acknowledged.
          */
         CompletableFuture<Delivery> delivery();

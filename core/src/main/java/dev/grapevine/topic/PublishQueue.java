@@ -236,7 +236,7 @@ final class PublishQueue {
         LocalLog local = locals.get(keyOf(request.publisher()));
         if (local == null
                 || !local.log.publisher.equals(request.publisher())
-                || !local.log.retained.containsKey(request.number())) {
+                || local.log.hasExpired(request.number(), context.nowNanos)) {
             context.effects.add(
                     new Effect.Reject<>(command, RejectionReason.EXPIRED, "the message is no longer retained"));
             return;

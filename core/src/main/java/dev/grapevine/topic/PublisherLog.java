@@ -314,6 +314,12 @@ final class PublisherLog {
                 .anyMatch(batch -> nowNanos < expiryNanos(batch));
     }
 
+    /** Returns whether a batch of this node is known to have expired. Its eviction from a full buffer does not mean that. */
+    boolean hasExpired(long number, long nowNanos) {
+        return !retained.containsKey(number)
+                && nowNanos >= evictedNanos - evictedSuspendedNanos + publisher.windowNanos();
+    }
+
     long expiryNanos(Retained batch) {
         return batch.publishedNanos - batch.suspendedNanos + publisher.windowNanos();
     }

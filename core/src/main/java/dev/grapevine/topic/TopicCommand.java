@@ -47,7 +47,7 @@ public sealed interface TopicCommand extends Command {
 
     /**
      * Counts the members that have one of this node's batches. Completes immediately with a {@link Delivery} and asks
-     * the members for reports, which a later call includes. Rejected if the batch is no longer retained.
+     * the members for reports, which a later call includes. Rejected if the batch has expired.
      */
     record CountDeliveries(PublisherId publisher, long number) implements TopicCommand {}
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.sim.Partition;
@@ -55,6 +56,18 @@ class DeliveryReceiptTest {
 
         assertThat(missing(stuck.deliveredToAll())).containsExactly("node-1");
         assertThat(cluster.now()).isLessThan(Duration.ofSeconds(10));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aMessageThatThePublisherHasEvictedStillGetsItsReceipt(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).topicBufferBytes(2 << 20));
+        for (int i = 0; i < 3; i++) cluster.node(i).onMessage("t", Codec.BYTES, message -> {});
+        cluster.awaitJoined();
+        Topic<byte[]> topic = cluster.node(0).topic("t", Codec.BYTES);
+        Topic.Publication first = topic.publish(LARGE).join();
+        for (int i = 0; i < 200; i++) topic.publish(LARGE).join();
+
+        assertThat(first.deliveredToAll().join()).isEqualTo(new Topic.Delivery(3, 3));
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
