@@ -86,7 +86,8 @@ public interface LwwMap<V> {
     CompletableFuture<WriteResult> remove(String key);
 
     /**
-     * Adds a listener for changes. If it falls behind, it skips intermediate values and gets the latest value of each key. A
+     * Adds a listener for changes. If it falls behind, it skips intermediate values and gets the latest value of each key.
+     * It gets nothing for a key that came and went meanwhile, so build a copy from the changes alone, and not from reads. A
      * value that cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}. Cost: O(1).
      */
     Subscription onChange(Consumer<? super Change<V>> listener);

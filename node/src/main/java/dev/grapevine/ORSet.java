@@ -80,7 +80,8 @@ public interface ORSet<E> {
     CompletableFuture<WriteResult> expireAfter(Duration timeToLive);
 
     /**
-     * Adds a listener for added and removed elements. If it falls behind, it gets the net change of each. An element that
+     * Adds a listener for added and removed elements. If it falls behind, it gets the net change of each, so build a
+     * copy from the changes alone, and not from reads. An element that
      * cannot be decoded is skipped, and reported to {@link Grapevine#onDecodingFailure}. Cost: O(1).
      */
     Subscription onChange(Consumer<? super Change<E>> listener);

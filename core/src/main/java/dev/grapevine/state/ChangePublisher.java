@@ -62,6 +62,8 @@ final class ChangePublisher {
     private static boolean isInvisible(Changed change) {
         Entry before = change.before();
         Entry after = change.after();
+        if (before.hasValue() && before.hasSiblingsOf(after) && !before.hasValuesOf(after))
+            return false; // an audit's repair
         return (before.hasDeadline() || after.hasDeadline() || after.isAbsent()) && before.hasLiveSiblingsOf(after);
     }
 

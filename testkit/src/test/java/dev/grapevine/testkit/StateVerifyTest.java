@@ -11,6 +11,7 @@ import dev.grapevine.Verification;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
+import java.util.ArrayList;
 import java.util.List;
 
 class StateVerifyTest {
@@ -66,6 +67,29 @@ class StateVerifyTest {
         assertThat(verify(cluster).differences())
                 .containsExactly(new Verification.Difference("orders", "42", List.of("node-1"), true));
         assertThat(verify(cluster).isConsistent()).isTrue();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aListenerGetsTheRepairedValue(SimulatedCluster cluster) {
+        write(cluster);
+        List<String> heard = new ArrayList<>();
+        orders(cluster, 1).onChange(change -> heard.add(change.value()));
+        flipABit(cluster, 1);
+        verify(cluster);
+        orders(cluster, 0)
+                .put("42", VALUE, ofMinutes(10))
+                .join()
+                .replicatedToAll()
+                .join();
+        cluster.runFor(ofSeconds(1));
+        flipABit(cluster, 1);
+        verify(cluster);
+        cluster.runFor(ofSeconds(1));
+
+        assertThat(heard)
+                .as("a repair, a write with a time to live, and its repair")
+                .hasSize(3)
+                .containsOnly(VALUE);
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

@@ -59,8 +59,10 @@ final class LocalLwwMap<V> extends LocalMap<V, LwwMap.Change<V>> implements LwwM
         return new Change<>(key, bytes == null ? null : decode(key, bytes, () -> entry), entry.hasExpired());
     }
 
-    /** A concurrent write that loses the conflict changes the entry, but not its visible value. */
+    /** A concurrent write that loses the conflict changes the entry, but not its visible value. An audit may repair only the bytes. */
     private static boolean isSame(Entry before, Entry after) {
-        return before.hasValue() ? after.hasValue() && before.latest().equals(after.latest()) : !after.hasValue();
+        if (!before.hasValue() || !after.hasValue()) return before.hasValue() == after.hasValue();
+        return before.latest().equals(after.latest())
+                && before.latest().value().equals(after.latest().value());
     }
 }
