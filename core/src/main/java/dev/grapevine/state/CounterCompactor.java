@@ -129,9 +129,8 @@ final class CounterCompactor {
             Map<StateKey, Entry> entries = CounterState.entries(store, namespace);
             List<CounterState> views = CounterState.of(entries);
             if (entries.size() >= context.limits.get(Limit.COUNTER_RUNS)
-                    || views.stream()
-                            .anyMatch(view ->
-                                    view.hasLines() || !view.revivedLedgers().isEmpty())) crowded.add(namespace);
+                    || views.stream().anyMatch(view -> view.hasLines() || !view.deletedLedgers.isEmpty()))
+                crowded.add(namespace);
             else crowded.remove(namespace);
             boolean hasDelete = CounterDeletes.hasCounter(namespace, store);
             LongPredicate isNamed = run -> CounterDeletes.hasRun(run, store);
@@ -141,7 +140,7 @@ final class CounterCompactor {
             // no line survives.
             LongPredicate isDeleted = hasDelete ? isNamed : run -> true;
             List<Compaction> own = views.stream()
-                    .filter(view -> hasDelete || view.revivedLedgers().stream().allMatch(this::hasSeenAllOf))
+                    .filter(view -> hasDelete || view.deletedLedgers.stream().allMatch(this::hasSeenAllOf))
                     .map(view -> view.compact(this::isRunning, isDeleted, store.checkpoints, context.limits))
                     .filter(step -> !step.isEmpty() && !isBeyondGap(step.base()))
                     .toList();

@@ -19,18 +19,25 @@ final class CounterDeletes {
         return StateKey.shared(RUNS, Long.toString(run, Character.MAX_RADIX));
     }
 
-    /** Names every run of a counter that this node knows of, also from a tombstone or a line, whether it counts now or not. */
-    static void add(String namespace, ReplicaContext context) {
+    /**
+     * Names every run of a counter that this node knows of, also from a tombstone or a line, whether it counts now or not.
+     *
+     * @return the version of the last write; 0 if there was none
+     */
+    static long add(String namespace, ReplicaContext context) {
         Set<Long> runs = new TreeSet<>();
         Namespaces.forEachEntry(context.store, namespace, (key, entry) -> {
             if (CounterRun.idOf(key) >= 0) runs.add(CounterRun.idOf(key));
             CounterRun run = CounterRun.of(key, entry);
             if (run != null && run.ledger() != null) runs.addAll(run.ledger().runs());
         });
-        if (runs.isEmpty()) return;
+        // Not again what this process has named. Another's name may never reach the rest.
+        runs.removeIf(run -> context.store.entryOf(keyOf(run)).hasValueOf(context.sharedOrigin));
+        if (runs.isEmpty()) return 0;
         long timestamp = context.clock.next(0);
         for (long run : runs) context.store.put(context.sharedOrigin, keyOf(run), null, Value.DELETED, timestamp);
-        context.store.put(context.sharedOrigin, StateKey.shared(COUNTERS, namespace), null, Value.DELETED, timestamp);
+        return context.store.put(
+                context.sharedOrigin, StateKey.shared(COUNTERS, namespace), null, Value.DELETED, timestamp);
     }
 
     /** Returns the namespace of the counter whose delete this key records; null for any other key. */

@@ -47,14 +47,19 @@ public final class CounterState {
     final List<CounterRun> open = new ArrayList<>(); // oldest first, as are the other lists
     private final List<CounterRun> folded = new ArrayList<>();
     private final List<CounterRun> revived = new ArrayList<>(); // by a write that was concurrent with their delete
+    final List<CounterRun> deletedLedgers =
+            new ArrayList<>(); // the deleted entries into which runs were folded meanwhile
     private final CounterLedger ledger = new CounterLedger(); // the join of all that is known of the folded runs
     private final List<CounterRun> undeleted = new ArrayList<>();
 
     private CounterState(long deadlineMillis, List<CounterRun> runs) {
         this.deadlineMillis = deadlineMillis;
         runs.sort(Comparator.comparingLong(CounterRun::timestamp).thenComparing(CounterRun::key));
-        for (CounterRun run : runs)
-            if (run.ledger() != null && (run.first() != null || ledger.lists(run.id()))) ledger.join(run.ledger());
+        for (CounterRun run : runs) {
+            if (run.ledger() == null) continue;
+            if (run.first() != null || ledger.lists(run.id())) ledger.join(run.ledger());
+            else deletedLedgers.add(run);
+        }
         for (CounterRun run : runs) {
             if (run.first() != null) undeleted.add(run);
             if (ledger.lists(run.id()) || run.first() != null && run.ledger() != null) folded.add(run);
@@ -138,11 +143,6 @@ public final class CounterState {
         return ledger.exceedsSumOf(later);
     }
 
-    /** Returns the deleted entries into which runs were folded meanwhile. */
-    List<CounterRun> revivedLedgers() {
-        return revived.stream().filter(run -> run.ledger() != null).toList();
-    }
-
     /** Returns the step that takes these runs out of the ledger; it is empty if the ledger counts none of them. */
     Compaction without(LongPredicate isDeleted) {
         CounterLedger next = new CounterLedger();
@@ -182,12 +182,12 @@ public final class CounterState {
         CounterLedger next = new CounterLedger();
         next.join(ledger);
         // A delete removes only the runs that it names. Others may have been folded into its entries before it arrived.
-        for (CounterRun run : revived)
+        for (CounterRun run : deletedLedgers)
             if (run.ledger() != null && !run.isExpired()) next.join(run.ledger().survivors(isDeleted, horizonMillis));
         if (!next.isSameAs(ledger)) {
             if (base != null && open.contains(base))
                 next.add(base.id(), Horizon.millisOf(checkpoints.newest()), base.totals());
-            return new Compaction(List.of(), base == null ? revived.getFirst() : base, next);
+            return new Compaction(List.of(), base == null ? deletedLedgers.getFirst() : base, next);
         }
 
         boolean isStored = ledger.isSameAs(base == null || base.ledger() == null ? new CounterLedger() : base.ledger());

@@ -100,8 +100,7 @@ final class CounterWriter {
     /** Deletes all entries in the collection of this key. */
     LocalWrite delete(StateKey counter) {
         Map<StateKey, Entry> entries = CounterState.entries(store, counter.namespace());
-        CounterDeletes.add(counter.namespace(), context);
-        long version = 0;
+        long version = CounterDeletes.add(counter.namespace(), context);
         for (StateKey key : entries.keySet()) version = store.remove(context.sharedOrigin, key, null);
         return new LocalWrite(counter, context.sharedOrigin, version);
     }

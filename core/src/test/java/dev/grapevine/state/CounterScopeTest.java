@@ -13,6 +13,8 @@ import dev.grapevine.protocol.SmallScope;
 import dev.grapevine.protocol.SmallScope.Bounds;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -97,6 +99,19 @@ class CounterScopeTest {
         net.run(35 * SECOND);
 
         world.requireExactValues();
+    }
+
+    @Test
+    void resettingACounterOftenCostsTheSameEachTime() {
+        ThreeReplicas replicas = new ThreeReplicas(Limits.DEFAULT);
+        replicas.net.run(5 * SECOND);
+        Set<Long> costs = new TreeSet<>();
+        for (int i = 0; i < 10; i++) {
+            LocalWrite add = replicas.write(0, new StateCommand.Increment(COUNTER, 1));
+            costs.add(replicas.write(0, new StateCommand.DeleteCounter(COUNTER)).version() - add.version());
+        }
+
+        assertThat(costs).as("the updates of each delete").hasSize(1);
     }
 
     /** A push can overtake its writer's earlier updates. So the majority folds a change of n2 into a run that n2 has deleted before. */
