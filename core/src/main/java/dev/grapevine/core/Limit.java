@@ -119,7 +119,7 @@ public enum Limit {
     BATCHES_IN_FLIGHT(512, 2, Effect.DELAYS),
     /**
      * How far beyond a gap a member accepts batches. Best-effort batches may be reordered by an eighth of it. A window or
-     * a request takes at most a sixteenth, since what lies beyond is dropped and stalls its link; hence the smallest value.
+     * a request takes at most a sixteenth, since what lies beyond is dropped and must be fetched again; hence the smallest value.
      */
     BATCHES_AHEAD(8_192, 32, Effect.DELAYS),
     /** The missing batches that a member repairs one by one. It leaves the rest to anti-entropy. */

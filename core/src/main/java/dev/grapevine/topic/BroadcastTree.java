@@ -112,7 +112,10 @@ final class BroadcastTree {
         }
         if (log.isReliable()
                 && log.contiguousUpTo() > 0
-                && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) return null;
+                && Limit.BATCHES_AHEAD.crossedIf(number > log.contiguousUpTo() + context.maxAhead)) {
+            acks.ackNow(log, from, number); // or such batches would fill the window that the catch-up needs
+            return null;
+        }
         if (requested) CoverageProbe.BATCH_REPAIRED.hit();
         if (requested) gapRepair.onResponse(log, number, from);
         if (requested && publishedNanos <= log.sinceNanos

@@ -102,7 +102,7 @@ final class MessageStore {
             evicted.isGivenUp = true;
             deliver(log, number);
         }
-        log.remove(evicted.data);
+        log.remove(evicted);
         log.onEvicted(evicted.publishedByNanos(), evicted.suspendedNanos);
         retainedBytes -= evicted.data.weight();
     }
@@ -208,6 +208,11 @@ final class MessageStore {
         else reportLostUpTo(log, last, List.of(), context.nowNanos);
     }
 
+    private void skipGaps(PublisherLog log) {
+        for (Position end; (end = log.gapEnd()) != null && end.number() < log.contiguousUpTo() + context.maxAhead; )
+            skipGapUpTo(log, end);
+    }
+
     /** Batches from before this node joined are no loss, unless they leave a hole after one that it has received. */
     void skipFromBeforeJoin(PublisherLog log, Position last, List<TopicMessage.TopicEnd> ends, long publishedNanos) {
         Position gapEnd = log.gapEnd();
@@ -288,6 +293,11 @@ final class MessageStore {
             if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
             else skipGapUpTo(log, gapEnd);
+        }
+        // The expiry of a batch ends the wait for those before it, also if it was evicted for memory.
+        if (log.isReliable() && log.retained.isEmpty() && log.gapEnd() != null) {
+            if (context.nowNanos < log.newestNanos + windowNanos) next = Math.min(next, log.newestNanos + windowNanos);
+            else skipGaps(log);
         }
         log.sequences.trim(log.retained.isEmpty() ? Long.MAX_VALUE : log.retained.firstKey());
         if (!log.retained.isEmpty()) return next;

@@ -242,10 +242,12 @@ final class PublisherLog {
         else if (isReliable() || local) sequences.onBatch(contiguousUpTo(), batch.headers);
     }
 
-    /** Stops retaining a batch. */
-    void remove(Batch batch) {
+    /** Stops retaining a batch. If it is still held back, it counts as missing again. */
+    void remove(Retained evicted) {
+        Batch batch = evicted.data;
         retained.remove(batch.number());
-        if (batch.runs().headers().length > Batch.OVERHEAD_BYTES)
+        if (!evicted.isDelivered) outOfOrder.remove(batch.number());
+        else if (batch.runs().headers().length > Batch.OVERHEAD_BYTES)
             outOfOrder.replace(batch.number(), new Span(batch.start(), batch.end(), null));
     }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
@@ -875,9 +877,62 @@ class TopicNetTest {
         assertThat(delivered(2)).hasSize(1);
     }
 
-    /** Gives node 2 a requested batch of a publisher that has gone. */
+    /** It drops the pushes that are so far ahead. They must not fill the link's window, through which it catches up. */
+    @Test
+    @Tag("slow")
+    void aMemberThatIsFarBehindAFastFlowCatchesUp() {
+        start(2);
+        net.network().delay(20 * MS, 20 * MS);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
+        net.run(SECOND);
+        net.partition(0, 1);
+        net.run(SECOND);
+        int count = 3 * Limits.DEFAULT.get(Limit.BATCHES_AHEAD);
+        for (int i = 1; i < count; i++) {
+            if (i == 2 * count / 3) net.heal();
+            publish(0, "t", Guarantee.RELIABLE, new byte[3]);
+            net.run(MS / 2);
+        }
+        net.run(count / Limits.DEFAULT.get(Limit.BATCHES_PER_REQUEST) * 40 * MS); // a round trip for each request
+
+        assertThat(delivered(1).stream()
+                        .mapToInt(batch -> batch.messages().count())
+                        .sum())
+                .isEqualTo(count);
+    }
+
+    @Test
+    void aGapIsReportedAlthoughTheBatchAfterItWasEvictedForMemory() {
+        start(3);
+        receiveOld(Guarantee.RELIABLE, 1, 0);
+        receiveOld(Guarantee.RELIABLE, 3, 0);
+        for (int i = 0; i < 40; i++) {
+            net.run(SECOND / 2);
+            publish(0, "large", Guarantee.BEST_EFFORT, new byte[1_000_000]);
+        }
+        net.run(60 * SECOND);
+
+        assertThat(lost(2)).containsExactly("2..2");
+    }
+
+    @Test
+    void aBatchThatExpiresWhileItIsHeldBackFarAheadIsReportedAsLost() {
+        start(3);
+        int ahead = 2 * Limits.DEFAULT.get(Limit.BATCHES_AHEAD);
+        receiveOld(ahead, 0);
+        net.run(70 * SECOND);
+        for (int i = 0; i < TopicContext.LOSS_CONFIRMATIONS; i++) receiveOld(ahead, 70_000);
+
+        assertThat(lost(2)).containsExactly("1.." + ahead);
+    }
+
     private void receiveOld(int number, int ageMillis) {
-        PublisherId publisher = new PublisherId("gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
+        receiveOld(Guarantee.FIFO, number, ageMillis);
+    }
+
+    /** Gives node 2 a requested batch of a publisher that has gone. */
+    private void receiveOld(Guarantee guarantee, int number, int ageMillis) {
+        PublisherId publisher = new PublisherId("gone", 1, guarantee, MINUTE_MILLIS);
         Batch batch = Batches.single(number, new byte[3]);
         var payload = new TopicMessage.Payload(publisher.key(), publisher, 0, ageMillis, true, batch);
         net.inject(2, new Input.Received<>(net.address(0), payload));
