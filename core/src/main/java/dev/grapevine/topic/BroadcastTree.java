@@ -52,9 +52,8 @@ final class BroadcastTree {
     // ---- payloads
 
     /**
-     * Handles a received batch. Returns its log, or null if the batch was not new. One that is dropped is acked too, unless it
-     * is too far ahead. Otherwise it would fill the sender's window and count as in transit, so that nothing after it is
-     * requested.
+     * Handles a received batch. Returns its log, or null if the batch was not new. One that is dropped is acked too.
+     * Otherwise it would fill the sender's window and count as in transit, so that nothing after it is requested.
      */
     @Nullable
     PublisherLog onPayload(Address from, TopicMessage.Payload payload) {
@@ -83,6 +82,7 @@ final class BroadcastTree {
                     from, new TopicMessage.Gone(publisher, data.end(), payload.minAgeMillis(), 0, data.topicEnds()));
             log = context.logs.get(key);
             if (log != null) acks.ackNow(log, from, number);
+            else acks.ackWithoutLog(key, from, number);
             return null;
         }
         if (log == null && context.isLocal(publisher)) return null; // forged in this node's name

@@ -203,8 +203,8 @@ final class MessageStore {
      */
     private void skipGapUpTo(PublisherLog log, Position last) {
         PublisherLog.Retained next = log.retained.get(last.number() + 1);
-        if (next != null && next.publishedByNanos() < context.joinedNanos)
-            skipFromBeforeJoin(log, last, List.of(), next.publishedByNanos());
+        long publishedNanos = next == null ? log.evictedNanos : next.publishedByNanos();
+        if (publishedNanos < context.joinedNanos) skipFromBeforeJoin(log, last, List.of(), publishedNanos);
         else reportLostUpTo(log, last, List.of(), context.nowNanos);
     }
 

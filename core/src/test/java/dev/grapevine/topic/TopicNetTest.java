@@ -916,6 +916,19 @@ class TopicNetTest {
     }
 
     @Test
+    void aGapFromBeforeTheJoinIsNoLossAlthoughTheBatchAfterItWasEvictedForMemory() {
+        start(3);
+        receiveOld(Guarantee.RELIABLE, 3, 20_000);
+        for (int i = 0; i < 40; i++) {
+            net.run(SECOND / 2);
+            publish(0, "large", Guarantee.BEST_EFFORT, new byte[1_000_000]);
+        }
+        net.run(60 * SECOND);
+
+        assertThat(lost(2)).isEmpty();
+    }
+
+    @Test
     void aBatchThatExpiresWhileItIsHeldBackFarAheadIsReportedAsLost() {
         start(3);
         int ahead = 2 * Limits.DEFAULT.get(Limit.BATCHES_AHEAD);
