@@ -189,13 +189,23 @@ final class CassandraProbe {
             Response response = responses.next();
             switch (response.outcome()) {
                 case SERVED -> served.add(read);
-                case REJECTED ->
-                    notes.add("Reads of " + read.table.keyspace + " at " + level.apply(read.table)
-                            + " were not permitted, so they are not checked.");
+                case REJECTED -> reportRejection(read.table, level.apply(read.table), response.error());
                 case FAILED -> reportFailure(Subject.READS, read.table, level.apply(read.table), response.error());
             }
         }
         return served;
+    }
+
+    /** The notes name every keyspace, and the finding only the first table that an application may depend on. */
+    private void reportRejection(Table table, Consistency level, String error) {
+        notes.add("Reads of " + table.keyspace + " at " + level + " were not permitted, so they are not checked.");
+        // A read at ALL follows one that was served, so a guardrail has rejected the level and not the table.
+        if (isTraces(table) || level == Consistency.ALL) return;
+        if (findings.stream().noneMatch(finding -> finding.subject == Subject.READS))
+            findings.add(new Finding(
+                    Subject.READS,
+                    Status.UNKNOWN,
+                    "reads of " + table + " are rejected: " + error + "; see GRANT SELECT ON ALL KEYSPACES"));
     }
 
     /** Keeps only the first of the worst failures; the others have the same cause, as a rule. */
