@@ -79,6 +79,16 @@ class SmokeIT {
     }
 
     @Test
+    void anAgentLogsUntilItHasStopped() throws Exception {
+        try (AgentProcess agent = new AgentProcess("a")) {
+            agent.put("/v1/kv/color", "red");
+            signal("TERM", agent.process);
+            assertThat(agent.process.awaitExit(Duration.ofMinutes(1))).isEqualTo(143);
+            assertThat(agent.process.output()).contains("a stops as the last live member and has no data directory");
+        }
+    }
+
+    @Test
     void anAgentPrintsItsAddressesAsJson() throws Exception {
         try (ChildProcess agent = new ChildProcess(Distribution.process(
                 "agent", "--bind=127.0.0.1:0", "--http=127.0.0.1:0", "--dns=127.0.0.1:0", "--json"))) {

@@ -12,6 +12,11 @@ import java.util.logging.Logger;
 
 /** Configures the log, which goes through SLF4J and {@code java.util.logging} to stderr. */
 public final class Logging {
+    static {
+        // The JDK reads this once, when the first handler or logger is created.
+        System.getProperties().putIfAbsent("java.util.logging.manager", LastingLogManager.class.getName());
+    }
+
     private static final String NODE = "dev.grapevine.Grapevine";
     private static final Handler STDERR = new ConsoleHandler();
     private static final Map<String, Logger> CONFIGURED = new HashMap<>(); // the JDK holds loggers only weakly
