@@ -47,6 +47,7 @@ public final class Agent implements AutoCloseable, AgentControl {
     private volatile Consumer<Settings> onReload = settings -> {};
     private final List<AutoCloseable> resources = new ArrayList<>(); // closed in this order
     private final CountDownLatch terminated = new CountDownLatch(1);
+    private volatile @Nullable RuntimeException closeFailure;
     private List<Route> routes = List.of();
     private String http = "off";
     private volatile String dns = "off";
@@ -226,9 +227,15 @@ public final class Agent implements AutoCloseable, AgentControl {
         return node;
     }
 
-    /** Blocks until the agent is closed. */
+    /**
+     * Blocks until the agent is closed.
+     *
+     * @throws dev.grapevine.RejectedException if the last changes could not be written; the agent is closed all the same
+     */
     public void awaitTermination() throws InterruptedException {
         terminated.await();
+        RuntimeException failure = closeFailure;
+        if (failure != null) throw failure;
     }
 
     @Override
@@ -240,7 +247,13 @@ public final class Agent implements AutoCloseable, AgentControl {
                 LOG.warn("failed to close {}", resource, e);
             }
         resources.clear();
-        node.close();
-        terminated.countDown();
+        try {
+            node.close();
+        } catch (RuntimeException e) {
+            closeFailure = e;
+            throw e;
+        } finally {
+            terminated.countDown();
+        }
     }
 }

@@ -1,11 +1,21 @@
 package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
+import dev.grapevine.Codec;
+import dev.grapevine.LwwMap;
+import dev.grapevine.RejectedException;
+import dev.grapevine.core.RejectionReason;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(30)
 class LeaveIT {
@@ -35,5 +45,25 @@ class LeaveIT {
 
         agent.awaitTermination();
         assertThat(agent.node().isClosed()).isTrue();
+    }
+
+    @Test
+    void anAgentThatHasLeftStopsAlsoIfItsDiskFails(@TempDir Path directory) throws Exception {
+        Agent agent = agents.start("a", Map.of("dns.address", "", "data-directory", directory.toString()));
+        LwwMap<String> map = agent.node().state().lwwMap("m", Codec.STRING);
+        // The node cannot create the directory again, because a file has its name.
+        Files.move(directory.resolve("entries"), directory.resolve("moved"));
+        Files.createFile(directory.resolve("entries"));
+        await().atMost(TestAgents.TIMEOUT).until(() -> {
+            map.put("k", "v").join();
+            return catchThrowable(agent.node().state().flush()::join) != null;
+        });
+
+        agents.put(agent, "/v1/agent/leave", "");
+
+        assertThatThrownBy(agent::awaitTermination)
+                .isInstanceOfSatisfying(
+                        RejectedException.class,
+                        rejected -> assertThat(rejected.reason()).isEqualTo(RejectionReason.STORAGE));
     }
 }
