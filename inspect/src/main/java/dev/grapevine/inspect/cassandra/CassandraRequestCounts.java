@@ -15,7 +15,8 @@ import javax.management.ObjectName;
 
 /** Finds failures of the application's own requests, from a node's {@code ClientRequest} metrics. */
 final class CassandraRequestCounts {
-    private static final List<String> KINDS = List.of("Read", "RangeSlice", "CASRead", "Write", "CASWrite");
+    private static final List<String> READS = List.of("Read", "RangeSlice", "CASRead");
+    private static final List<String> WRITES = List.of("Write", "CASWrite");
     private static final List<String> ERRORS = List.of("Unavailables", "Timeouts", "Failures");
     private static final String ALL = "Latency"; // counts failed requests too
     private static final int TOLERATED_PERCENT = 1; // a busy cluster has the odd timeout
@@ -23,10 +24,11 @@ final class CassandraRequestCounts {
     private final Map<String, Long> counts = new HashMap<>();
 
     CassandraRequestCounts(MBeanServerConnection server) throws IOException, JMException {
-        for (String kind : KINDS) {
-            for (String error : ERRORS) read(server, kind, error);
-            read(server, kind, ALL);
-        }
+        for (List<String> kinds : List.of(READS, WRITES))
+            for (String kind : kinds) {
+                for (String error : ERRORS) read(server, kind, error);
+                read(server, kind, ALL);
+            }
     }
 
     private void read(MBeanServerConnection server, String kind, String name) throws IOException, JMException {
@@ -44,15 +46,29 @@ final class CassandraRequestCounts {
     }
 
     List<Finding> failuresSince(CassandraRequestCounts earlier) {
+        List<Finding> failures = new ArrayList<>(failuresSince(earlier, Subject.READS, READS));
+        failures.addAll(failuresSince(earlier, Subject.WRITES, WRITES));
+        return failures;
+    }
+
+    /** Returns a finding for each error metric that rises, if together they exceed the tolerated share. */
+    private List<Finding> failuresSince(CassandraRequestCounts earlier, Subject subject, List<String> kinds) {
         List<Finding> failures = new ArrayList<>();
-        for (String kind : KINDS)
-            for (String error : ERRORS)
-                if (100 * increase(earlier, kind + error) > TOLERATED_PERCENT * increase(earlier, kind + ALL))
+        long requests = 0;
+        long failed = 0;
+        for (String kind : kinds) {
+            requests += increase(earlier, kind + ALL);
+            for (String error : ERRORS) {
+                long errors = increase(earlier, kind + error);
+                failed += errors;
+                if (errors > 0)
                     failures.add(new Finding(
-                            kind.endsWith("Write") ? Subject.WRITES : Subject.READS,
+                            subject,
                             Status.DOWN,
                             "requests of clients fail: the metric ClientRequest." + kind + "." + error + " rises"));
-        return failures;
+            }
+        }
+        return 100 * failed > TOLERATED_PERCENT * requests ? failures : List.of();
     }
 
     private long increase(CassandraRequestCounts earlier, String name) {
