@@ -24,9 +24,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The conditions that requests decide: whether clients can connect, read and write. */
-record CassandraService(List<Endpoint> nodes, Map<Address, Result> probes, Map<Address, Report> reports) {
-    CassandraService {
-        nodes = nodes.stream().filter(node -> node.liveness() != Liveness.DOWN).toList();
+final class CassandraService {
+    private final List<Endpoint> all;
+    private final List<Endpoint> nodes; // without those that are down
+    private final Map<Address, Result> probes;
+    private final Map<Address, Report> reports;
+
+    CassandraService(List<Endpoint> all, Map<Address, Result> probes, Map<Address, Report> reports) {
+        this.all = all;
+        this.nodes = all.stream().filter(node -> !isDown(node)).toList();
+        this.probes = probes;
+        this.reports = reports;
     }
 
     List<Condition> conditions() {
@@ -37,12 +45,20 @@ record CassandraService(List<Endpoint> nodes, Map<Address, Result> probes, Map<A
         Condition.Builder clients = collect("clients", "every live node accepts CQL clients", Subject.CLIENTS);
         List<Address> disabled = select(this::hasDisabledCql);
         if (!disabled.isEmpty()) clients.degraded("the native transport is off on " + names(disabled));
-        Map<String, List<Endpoint>> centers = dataCenters();
+        Map<String, List<Endpoint>> centers = dataCenters(all);
         centers.forEach((name, members) -> {
-            if (members.stream().allMatch(node -> hasDisabledCql(node) || has(node, Subject.CLIENTS, Status.DEGRADED)))
+            if (members.stream().allMatch(this::servesNoClients))
                 clients.down("no node" + (centers.size() == 1 ? "" : " of " + name) + " accepts CQL clients");
         });
         return clients.build();
+    }
+
+    private boolean servesNoClients(Endpoint node) {
+        return isDown(node) || hasDisabledCql(node) || has(node, Subject.CLIENTS, Status.DEGRADED);
+    }
+
+    private static boolean isDown(Endpoint node) {
+        return node.liveness() == Liveness.DOWN;
     }
 
     private boolean hasDisabledCql(Endpoint node) {
@@ -64,7 +80,7 @@ record CassandraService(List<Endpoint> nodes, Map<Address, Result> probes, Map<A
         if (!full.isEmpty())
             writes.down("the disk usage of " + names(full)
                     + " exceeds data_disk_usage_percentage_fail_threshold, so writes to its ranges are rejected");
-        dataCenters().forEach((name, members) -> {
+        dataCenters(nodes).forEach((name, members) -> {
             if (2
                             * members.stream()
                                     .filter(node -> has(node, Subject.WRITE_QUEUES, Status.DEGRADED))
@@ -123,9 +139,11 @@ record CassandraService(List<Endpoint> nodes, Map<Address, Result> probes, Map<A
     }
 
     /** Drivers use only the nodes of their own data center. */
-    private Map<String, List<Endpoint>> dataCenters() {
-        return nodes.stream()
+    private static Map<String, List<Endpoint>> dataCenters(List<Endpoint> endpoints) {
+        return endpoints.stream()
                 .filter(Endpoint::isInRing)
+                // Gossip may lack the data center of a node that has been down since the others started.
+                .filter(node -> !isDown(node) || !node.dataCenter().isEmpty())
                 .collect(Collectors.groupingBy(Endpoint::dataCenter, TreeMap::new, Collectors.toList()));
     }
 

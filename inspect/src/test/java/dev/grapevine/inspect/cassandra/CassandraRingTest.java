@@ -66,6 +66,14 @@ class CassandraRingTest {
         if (endpoint.hasLeft() || endpoint.isShutDown()) views.remove(node);
     }
 
+    private void place(Address node, String dataCenter) {
+        endpoints.computeIfPresent(node, (address, old) -> {
+            TreeMap<Integer, VersionedValue> values = new TreeMap<>(old.state().values());
+            values.put(ApplicationState.DC.ordinal(), new VersionedValue(dataCenter, 5));
+            return new Endpoint(node, new EndpointState(1, 9, values), old.liveness(), old.evidence(), 0);
+        });
+    }
+
     private InspectionSnapshot snapshot(Map<Address, Report> reports) {
         ClusterSnapshot cluster =
                 new ClusterSnapshot(List.copyOf(endpoints.values()), List.copyOf(views.values()), true, 0);
@@ -144,6 +152,29 @@ class CassandraRingTest {
                 .extracting(MemberInfo::status)
                 .containsExactly("shut down", "failed", "alive");
         assertThat(snapshot(Map.of()).source()).isEqualTo(C.toString());
+    }
+
+    @Test
+    void aDataCenterWhoseNodesAreAllDownServesNoClients() {
+        set(C, "NORMAL", Liveness.DOWN, ConnectFailure.REFUSED);
+        probes.remove(C);
+        place(A, "east");
+        place(B, "east");
+        place(C, "west");
+        assertThat(health())
+                .returns(Status.DOWN, ClusterHealth::status)
+                .returns("no node of west accepts CQL clients", ClusterHealth::summary);
+        place(B, "west");
+        assertThat(health().status()).isEqualTo(Status.DEGRADED);
+    }
+
+    @Test
+    void aDeadNodeWhoseDataCenterIsNotGossipedIsNoDataCenterOfItsOwn() {
+        set(C, "NORMAL", Liveness.DOWN, ConnectFailure.REFUSED);
+        probes.remove(C);
+        place(A, "east");
+        place(B, "east");
+        assertThat(health().status()).isEqualTo(Status.DEGRADED);
     }
 
     @Test
