@@ -287,12 +287,13 @@ final class MessageStore {
                 break;
             }
         }
-        // No member has reported the oldest retained batch, so skip the gap after a timeout.
+        // No member has reported the oldest retained batch, so skip the gap after a timeout. It is a loss even if it
+        // predates the join, since members out of reach may still retain it.
         Position gapEnd = log.gapEnd();
         if (log.contiguousUpTo() == 0 && gapEnd != null && gapEnd.number() < context.maxAhead) {
             if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
-            else skipGapUpTo(log, gapEnd);
+            else reportLostUpTo(log, gapEnd, List.of(), context.nowNanos);
         }
         // The expiry of a batch ends the wait for those before it, also if it was evicted for memory.
         if (log.isReliable() && log.retained.isEmpty() && log.gapEnd() != null) {

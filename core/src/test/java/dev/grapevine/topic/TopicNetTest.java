@@ -928,6 +928,20 @@ class TopicNetTest {
         assertThat(lost(2)).isEmpty();
     }
 
+    /** Its side of a partition lacks the first batch, which the other side retains for an hour. */
+    @Test
+    void aNewcomerThatStopsWaitingForAnEarlierBatchReportsIt() {
+        start(3);
+        PublisherId publisher = new PublisherId("away", 1, Guarantee.FIFO, 60 * MINUTE_MILLIS);
+        var second =
+                new TopicMessage.Payload(publisher.key(), publisher, 0, 20_000, true, Batches.single(2, new byte[3]));
+        net.inject(2, new Input.Received<>(net.address(0), second));
+        net.run(60 * SECOND);
+
+        assertThat(delivered(2)).hasSize(1);
+        assertThat(lost(2)).containsExactly("1..1");
+    }
+
     @Test
     void aBatchThatExpiresWhileItIsHeldBackFarAheadIsReportedAsLost() {
         start(3);
