@@ -10,15 +10,17 @@ final class Pacer {
     private final Cluster cluster;
     private final double seconds;
     private final double share;
+    private final double maxSeconds;
     private final Runnable action;
     private double changedAt;
     private double dueAt = History.NEVER;
 
     /** @param share of the time since the last change, below which the interval does not fall */
-    Pacer(Cluster cluster, double seconds, double share, Runnable action) {
+    Pacer(Cluster cluster, double seconds, double share, double maxSeconds, Runnable action) {
         this.cluster = cluster;
         this.seconds = seconds;
         this.share = share;
+        this.maxSeconds = maxSeconds;
         this.action = action;
         onChange();
     }
@@ -34,7 +36,7 @@ final class Pacer {
         dueAt = at;
         cluster.after(delay, () -> {
             if (dueAt != at) return;
-            schedule(Math.max(seconds, share * (at - changedAt)));
+            schedule(Math.clamp(share * (at - changedAt), seconds, maxSeconds));
             action.run();
         });
     }

@@ -38,6 +38,7 @@ public final class Run {
     private static final double MEASUREMENT = 120;
     private static final double STEP_INTERVAL = 0.25;
     private static final double SAMPLE_INTERVAL = 0.5;
+    private static final double MAX_SAMPLE_INTERVAL = 30; // health reports a failed call for 40 s
     private static final double LAST_LOAD = 4;
     private static final double UNNOTICED = 0.05;
 
@@ -99,8 +100,9 @@ public final class Run {
                     cluster,
                     STEP_INTERVAL * (setup.has(Option.LIGHT_LOAD) ? 8 : 1),
                     setup.has(Option.ENDLESS_LOAD) ? 0.01 : 0.05,
+                    History.NEVER,
                     this::step);
-            Pacer samples = new Pacer(cluster, SAMPLE_INTERVAL, 0.02, this::sample);
+            Pacer samples = new Pacer(cluster, SAMPLE_INTERVAL, 0.02, MAX_SAMPLE_INTERVAL, this::sample);
             cluster.onChange = () -> {
                 load.onChange();
                 samples.onChange();

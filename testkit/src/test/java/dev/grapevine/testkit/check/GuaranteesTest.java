@@ -146,6 +146,14 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A wait fails after more than an hour without any change. Health says so for 40 s, in which a sample must fall. */
+    @Test
+    void aReportLateInALongFaultIsSeen() {
+        new Checker()
+                .replay("seed=6834415 members=2 topics partition(1.086,6922,2) crash-on-event(13.746,120,3)")
+                .assertPassed();
+    }
+
     /** An empty cluster splits. One node makes the first write before it notices, and is stopped. Then the other writes. */
     @Test
     void sidesThatPartAtTheFirstWriteMayBecomeTwoInstallations() {
