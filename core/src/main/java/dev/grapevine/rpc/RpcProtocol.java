@@ -381,12 +381,19 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         Session remoteSession = message.session();
         Member member = context.member(peer);
         if (remoteSession.number() == 0 || peer.equals(context.self().name())) return;
-        if (member == null
-                ? channels.size() >= context.liveMembers() + MAX_UNKNOWN_PEERS
-                : member.generation() > remoteSession.generation()) return;
+        if (member != null && member.generation() > remoteSession.generation()) return;
         RpcChannel channel = channels.get(peer);
         if (message.to().generation() != context.self().generation())
             return; // for an earlier process at this address, which may have had another name
+        if (channel == null && member == null && unknownPeers(context) >= MAX_UNKNOWN_PEERS) {
+            // Nothing sends a reliable frame again. So name a session that will never exist, and the peer soon starts
+            // another.
+            Session refused = new Session(context.self().generation(), ++sessions);
+            var ack = new RpcMessage(
+                    context.self().name(), refused, remoteSession, message.isReliable(), 0, 0, new Body.Empty());
+            effects.add(new Effect.Send<>(from, ack, ack.isReliable()));
+            return;
+        }
         if (channel != null && remoteSession.compareTo(channel.peerSession) < 0) return; // from an earlier session
         if (channel == null || !channel.peerSession.matches(remoteSession))
             channel = openChannel(peer, remoteSession, from, context, effects);
@@ -406,6 +413,12 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         for (RpcChannel.Received frame; (frame = channel.poll()) != null; )
             onAccepted(channel, frame, context, effects);
         channel.flush(context, effects);
+    }
+
+    private long unknownPeers(ProtocolContext context) {
+        return channels.keySet().stream()
+                .filter(peer -> context.member(peer) == null)
+                .count();
     }
 
     private void onAccepted(

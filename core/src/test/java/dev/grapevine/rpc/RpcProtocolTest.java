@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Event;
 import dev.grapevine.core.TestRuns;
+import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -81,6 +82,54 @@ class RpcProtocolTest {
         net.run(3 * SECOND);
         assertThat(reply.isDone()).isTrue();
         assertThat(describe(reply)).startsWith("OK x");
+    }
+
+    @Test
+    void membersThatHaveGoneLeaveRoomForACallerThatIsNotKnownYet() {
+        startEchoNodes();
+        for (int i = 0; i < 70; i++) {
+            int caller = net.add();
+            net.run(SECOND / 10);
+            net.submit(caller, request(1, "hello"));
+            net.run(SECOND / 10);
+            net.crash(caller);
+        }
+        net.run(SECOND);
+        callAsStranger("new");
+
+        assertThat(net.events().getLast().event())
+                .isInstanceOfSatisfying(
+                        RequestReceived.class,
+                        request -> assertThat(request.sender()).isEqualTo("new"));
+    }
+
+    /** Its frame has arrived reliably, so nothing would send it again, and all later ones would wait behind it. */
+    @Test
+    void aCallerThatWasRefusedAsUnknownGetsThroughOnceItIsKnown() {
+        startEchoNodes();
+        for (int i = 0; i < 70; i++) callAsStranger("stranger" + i);
+        net.detectionDelay(10 * SECOND);
+        int caller = net.add();
+        boolean isEarly = net.runUntil(() -> net.context(caller).member("n1") != null, 20 * SECOND)
+                && net.context(1).member("n" + caller) == null;
+        assertThat(isEarly).isTrue();
+        net.submit(caller, request(1, "x".repeat(5_000)));
+        net.run(20 * SECOND);
+        net.submit(caller, request(1, "ends the refused session"));
+        net.run(SECOND);
+
+        var reply = net.submit(caller, request(1, "hello"));
+        net.run(6 * SECOND);
+        assertThat(describe(reply)).isEqualTo("OK hello");
+    }
+
+    private void callAsStranger(String name) {
+        var request = new RpcMessage.Body.Request(1, "echo", "", 5_000, 0, new byte[1], new byte[0]);
+        Session callee = new Session(net.context(1).self().generation(), 0);
+        net.inject(
+                1,
+                new Input.Received<>(
+                        net.address(0), new RpcMessage(name, new Session(1, 1), callee, true, 1, 0, request)));
     }
 
     @Test
