@@ -60,6 +60,8 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
 
         record Deadline(long id) implements Timer {}
 
+        record End(Slot slot) implements Timer {}
+
         record Expire(Slot slot) implements Timer {}
     }
 
@@ -109,6 +111,7 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     private static final int SPARE_SLOTS = 1024;
 
     private static final long BATCH_INTERVAL_NANOS = 5_000_000;
+    private static final long LINGER_NANOS = 1_000_000_000; // for repeats that are still on their way
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
 
     private final long gossipIntervalNanos;
@@ -159,6 +162,8 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
             switch (due) {
                 case Timer.SendRound(long id) -> sendRound(id, context, effects);
                 case Timer.Deadline(long id) -> finish(id, effects);
+                // Counted from now, since repeats may have waited during a pause.
+                case Timer.End(Slot slot) -> timers.set(new Timer.Expire(slot), context.nowNanos() + LINGER_NANOS);
                 case Timer.Expire(Slot slot) -> incoming.remove(slot);
             }
         }
@@ -325,9 +330,9 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         long deadlineNanos = context.nowNanos() + Math.min(request.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS);
         IncomingQuery query = new IncomingQuery(request.sender(), request.id(), deadlineNanos);
         incoming.put(slot, query);
-        Timer expiry = new Timer.Expire(slot);
-        long expiryNanos = deadlineNanos + 1_000_000_000L;
-        if (!timers.isSet(expiry) || timers.deadlineNanos(expiry) < expiryNanos) timers.set(expiry, expiryNanos);
+        timers.cancel(new Timer.Expire(slot));
+        Timer end = new Timer.End(slot);
+        if (!timers.isSet(end) || timers.deadlineNanos(end) < deadlineNanos) timers.set(end, deadlineNanos);
         effects.add(new Effect.Publish<>(
                 new QueryReceived(request.sender(), request.id(), request.name(), request.payload(), deadlineNanos)));
         return query;

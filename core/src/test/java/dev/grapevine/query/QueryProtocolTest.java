@@ -85,6 +85,18 @@ class QueryProtocolTest {
     }
 
     @Test
+    void repeatsThatWaitedDuringAPauseAreNotHandledAgain() {
+        Cluster cluster = new Cluster(2);
+        cluster.responding = false;
+        cluster.start(Map.of("role", "db"));
+        cluster.net.run(10 * MS);
+        cluster.net.pause(1, 10_000 * MS);
+        cluster.net.run(20_000 * MS);
+
+        assertThat(cluster.handled()).isOne();
+    }
+
+    @Test
     void aMemberWithChangedTagsDoesNotRespond() {
         Cluster cluster = new Cluster(10);
         assertThat(cluster.result(Map.of("role", "web"), 200 * MS).responses())
