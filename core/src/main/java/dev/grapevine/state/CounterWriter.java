@@ -3,8 +3,9 @@ package dev.grapevine.state;
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
 import dev.grapevine.state.StateCommand.Increment;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
 
 /** Applies this node's changes of counters, each to the {@linkplain CounterRun run} that it has open. */
 final class CounterWriter {
@@ -99,9 +100,12 @@ final class CounterWriter {
 
     /** Deletes all entries in the collection of this key. */
     LocalWrite delete(StateKey counter) {
-        Map<StateKey, Entry> entries = CounterState.entries(store, counter.namespace());
+        List<StateKey> keys = new ArrayList<>();
+        Namespaces.forEachEntry(store, counter.namespace(), (key, entry) -> {
+            if (!entry.isTombstone() || entry.context().get(context.sharedOrigin) == 0) keys.add(key);
+        });
         long version = CounterDeletes.add(counter.namespace(), context);
-        for (StateKey key : entries.keySet()) version = store.remove(context.sharedOrigin, key, null);
+        for (StateKey key : keys) version = store.removeOrRepeat(context.sharedOrigin, key, null);
         return new LocalWrite(counter, context.sharedOrigin, version);
     }
 }

@@ -280,6 +280,17 @@ public final class StateStore {
         return write(localOrigin, key, entry -> entry.afterDelete(vector, localOrigin, version));
     }
 
+    /**
+     * Like {@link #remove}, but also repeats a shared delete that some member may still lack. A wait for the replication of the
+     * version then covers that delete.
+     */
+    long removeOrRepeat(Origin localOrigin, StateKey key, @Nullable VersionVector context) {
+        Entry current = visible.get(key);
+        if (!key.isShared() || !current.isTombstone() || current.isAbsent()) return remove(localOrigin, key, context);
+        long version = nextVersion(localOrigin);
+        return write(localOrigin, key, entry -> entry.with(localOrigin, version));
+    }
+
     /** Removes exactly these siblings, as {@link Entry#without} does, in an update of this node. */
     void purge(Origin localOrigin, StateKey key, List<Sibling> purged, @Nullable Sibling winner) {
         long version = nextVersion(localOrigin);

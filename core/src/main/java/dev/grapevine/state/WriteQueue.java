@@ -150,7 +150,7 @@ final class WriteQueue {
         Origin origin = context.originFor(key);
         if (bytes != null && !isAccepted) checkLimits(write, origin, seen, bytes);
         if (bytes == null && !write.timestamped())
-            return onApplied(key, origin, context.store.remove(origin, key, seen), 0);
+            return onApplied(key, origin, context.store.removeOrRepeat(origin, key, seen), 0);
         Value value = bytes == null
                 ? Value.DELETED
                 : Namespaces.isSet(key) ? SetCompactor.valueAfter(context.store.entryOf(key), origin) : Value.of(bytes);

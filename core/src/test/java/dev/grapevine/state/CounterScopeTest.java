@@ -114,6 +114,26 @@ class CounterScopeTest {
         assertThat(costs).as("the updates of each delete").hasSize(1);
     }
 
+    /** So a wait for the replication of the second delete covers the first. */
+    @Test
+    void aDeleteRepeatsAnotherMembersThatNotAllHave() {
+        World world = new World(new ThreeReplicas(Limits.DEFAULT), 0);
+        var net = world.replicas.net;
+        world.add(0);
+        net.run(5 * SECOND);
+        net.intercept(arrival -> {
+            if (arrival.to() != 2) arrival.deliver().run();
+        });
+        world.delete(0);
+        net.run(SECOND / 10);
+        LocalWrite second = world.replicas.write(1, new StateCommand.DeleteCounter(COUNTER));
+
+        Namespaces.forEachEntry(
+                world.replicas.store(1),
+                Namespaces.counter(COUNTER),
+                (key, entry) -> assertThat(entry.context().get(second.origin())).isEqualTo(second.version()));
+    }
+
     /** A push can overtake its writer's earlier updates. So the majority folds a change of n2 into a run that n2 has deleted before. */
     private static World foldIntoADeletedRun() {
         World world = new World(new ThreeReplicas(new Limits(Map.of(Limit.COUNTER_RUNS, 2))), 0);

@@ -7,6 +7,7 @@ import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.ReplicatedState;
 import dev.grapevine.WriteResult;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
@@ -34,6 +35,20 @@ class ReplicationWaitTest {
             assertThat(timeout.missing()).containsExactly(missing);
             assertThat(timeout).hasMessageContainingAll(missing);
         });
+    }
+
+    /** A client retries a removal on another node, which has the first one already. */
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aRepeatedRemovalIsReplicatedOnlyOnceEveryMemberHasIt(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        ReplicatedState first = cluster.node(0).state();
+        ReplicatedState second = cluster.node(1).state();
+        first.set("tokens", Codec.STRING).add("t").join().replicatedToAll().join();
+        cluster.partition(2);
+        first.set("tokens", Codec.STRING).remove("t").join().replicatedTo(2).join();
+
+        WriteResult removal = second.set("tokens", Codec.STRING).remove("t").join();
+        assertTimesOut(removal.replicatedToAll(Duration.ofMillis(100)), "node-2");
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
