@@ -229,7 +229,11 @@ final class SessionStore {
     interface Watcher {
         void onId(String id, String key);
 
+        /** Not called for the sessions that existed when the watch began. */
         void onCreated(String key);
+
+        /** Follows {@link #onId}, except for the ids that existed when the watch began. */
+        void onIdAdded(String key);
 
         void onEnded(String key);
 
@@ -242,7 +246,8 @@ final class SessionStore {
 
     List<Subscription> watch(Watcher watcher) {
         List<Subscription> subscriptions = List.of(
-                roots.onChange(change -> report(change.key(), change.value(), watcher)), accessed.onChange(change -> {
+                roots.onChange(change -> reportChange(change.key(), change.value(), watcher)),
+                accessed.onChange(change -> {
                     if (change.current().values().isEmpty()) watcher.onIdle(change.key());
                     else if (isOrphan(change.key())) watcher.onOrphan(change.key());
                 }));
@@ -251,12 +256,18 @@ final class SessionStore {
         return subscriptions;
     }
 
+    private void reportChange(String name, @Nullable String value, Watcher watcher) {
+        report(name, value, watcher);
+        if (value == null) return;
+        if (name.startsWith(KEY)) watcher.onCreated(name.substring(KEY.length()));
+        else if (name.startsWith(ID)) watcher.onIdAdded(value);
+    }
+
     private void report(String name, @Nullable String value, Watcher watcher) {
         String key = name.startsWith(KEY) ? name.substring(KEY.length()) : value;
         if (key == null || name.startsWith(FORMER_ID)) return;
         if (name.startsWith(ID)) watcher.onId(name.substring(ID.length()), key);
         else if (value == null) watcher.onEnded(key);
-        else watcher.onCreated(key);
         if (isIdle(key)) watcher.onIdle(key); // a value that arrives after its deadline is never shown
         else if (isOrphan(key)) watcher.onOrphan(key);
     }

@@ -39,6 +39,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     private final long startMillis;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final Map<String, List<String>> ids = new ConcurrentHashMap<>(); // by key, also former ones; never iterated
+    private final Set<String> unannounced = ConcurrentHashMap.newKeySet(); // keys; never iterated
     private final NavigableSet<String> idle = new ConcurrentSkipListSet<>();
     private final SequencedMap<String, Long> orphanedNanos = new LinkedHashMap<>(); // oldest first; guarded by itself
     private boolean hasSweptAll;
@@ -72,13 +73,32 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
             if (store.hasRoot(key)) orphanedNanos.remove(key);
         }
         if (!host.hasSynced()) return;
-        if (store.dataOf(key).createdMillis() == 0) staleness.catchUp(); // packets can overtake each other
-        boolean isOfInitialSync = store.dataOf(key).createdMillis() < startMillis; // this listener may lag behind it
-        if (!isOfInitialSync) events.accept(new Event(key, key, null));
+        unannounced.add(key);
+        announce(key);
+    }
+
+    @Override
+    public void onIdAdded(String key) {
+        if (unannounced.contains(key)) announce(key);
+    }
+
+    /** The data of a session moves with its id. If this listener has yet to hear of that id, it tries again when it does. */
+    private void announce(String key) {
+        for (String id : ids.getOrDefault(key, List.of())) {
+            if (store.keyOf(id) == null) continue;
+            if (store.dataOf(id).createdMillis() == 0) staleness.catchUp(); // packets can overtake each other
+            long createdMillis = store.dataOf(id).createdMillis();
+            if (createdMillis == 0) continue;
+            unannounced.remove(key);
+            boolean isOfInitialSync = createdMillis < startMillis; // this listener may lag behind it
+            if (!isOfInitialSync) events.accept(new Event(key, id, null));
+            return;
+        }
     }
 
     @Override
     public void onEnded(String key) {
+        unannounced.remove(key);
         List<String> known = ids.get(key);
         if (known == null) return;
         List<String> current =

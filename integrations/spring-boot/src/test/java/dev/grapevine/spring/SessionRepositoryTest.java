@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.springframework.session.Session;
@@ -37,6 +38,7 @@ class SessionRepositoryTest {
     private static final class Shop {
         final List<String> events = new ArrayList<>();
         final GrapevineSessionRepository sessions;
+        Runnable afterEvent = () -> {};
 
         Shop(Grapevine node, SimulatedCluster cluster) {
             sessions = new GrapevineSessionRepository(
@@ -53,6 +55,7 @@ class SessionRepositoryTest {
             Session session = ((AbstractSessionEvent) event).getSession();
             events.add(event.getClass().getSimpleName() + " " + session.getId() + " "
                     + session.getAttribute(PRINCIPAL_NAME_INDEX_NAME));
+            afterEvent.run();
         }
 
         String logIn(String user) {
@@ -401,6 +404,51 @@ class SessionRepositoryTest {
                             "SessionCreatedEvent " + ann + " ann", "SessionCreatedEvent " + bob + " bob",
                             "SessionDeletedEvent " + ann + " ann", "SessionExpiredEvent " + renamed + " bob");
         assertNothingIsLeft(cluster);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void anApplicationStartsWithoutWaitingForSessionsWhoseIdHasChanged(SimulatedCluster cluster) {
+        cluster.nodes().forEach(node -> node.initialSync().join());
+        Shop running = new Shop(cluster.node(0), cluster);
+        String id = running.request(running.logIn("ann"), Session::changeSessionId);
+        Duration start = cluster.now();
+
+        Shop starting = new Shop(cluster.node(1), cluster);
+
+        assertThat(cluster.now()).as("the simulated time").isEqualTo(start);
+        assertThat(starting.has(id)).isTrue();
+        cluster.runFor(ofSeconds(2));
+        assertThat(starting.events).isEmpty();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void anInstanceHearsOnceOfASessionWhoseIdChangedBeforeItArrived(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        Fault cut = cluster.partition(2);
+        cluster.runFor(ofMinutes(1)); // so that it gets the resulting state, and not each write
+        String id = shop.apply(0).request(shop.apply(0).logIn("ann"), Session::changeSessionId);
+        heal(cluster, cut);
+        cluster.runFor(ofSeconds(2));
+        shop.apply(0).request(id, Session::changeSessionId);
+        cluster.runFor(ofSeconds(2));
+
+        assertThat(shop.apply(2).events).containsExactly("SessionCreatedEvent " + id + " ann");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aSlowListenerHearsOfASessionWhoseIdHasChangedMeanwhile(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        CompletableFuture<Boolean> gate = cluster.node(2).newFuture();
+        shop.apply(2).afterEvent = gate::join;
+        String ann = shop.apply(0).logIn("ann");
+        cluster.runFor(ofSeconds(1));
+        String bob = shop.apply(0).request(shop.apply(0).logIn("bob"), Session::changeSessionId);
+
+        gate.complete(true);
+        cluster.runFor(ofSeconds(2));
+
+        assertThat(shop.apply(2).events)
+                .containsExactly("SessionCreatedEvent " + ann + " ann", "SessionCreatedEvent " + bob + " bob");
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
