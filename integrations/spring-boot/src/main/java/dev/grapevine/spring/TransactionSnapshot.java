@@ -9,7 +9,6 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -17,7 +16,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The {@linkplain ClusterCache#stamp stamps} of the caches when a transaction began. What it reads may be as old as that, as with
- * {@code REPEATABLE READ}, so a key that has been evicted since must not be cached. Needs {@code spring-tx}.
+ * {@code REPEATABLE READ} or, at any isolation level, with JPA's persistence context. So a key that has been evicted since must not
+ * be cached. Needs {@code spring-tx}.
  */
 final class TransactionSnapshot implements TransactionSynchronization {
     private static final Object KEY = new Object();
@@ -45,10 +45,8 @@ final class TransactionSnapshot implements TransactionSynchronization {
     }
 
     private static void take(Collection<ClusterCaffeineCache> caches) {
-        Integer isolation = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
         if (!TransactionSynchronizationManager.isSynchronizationActive()
-                || TransactionSynchronizationManager.hasResource(KEY)
-                || (isolation != null && isolation == TransactionDefinition.ISOLATION_READ_COMMITTED)) return;
+                || TransactionSynchronizationManager.hasResource(KEY)) return;
         TransactionSnapshot snapshot = new TransactionSnapshot();
         for (ClusterCaffeineCache cache : caches)
             snapshot.stamps.put(cache.cluster(), cache.cluster().stamp());

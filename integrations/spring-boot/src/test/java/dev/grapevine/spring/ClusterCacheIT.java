@@ -299,6 +299,27 @@ class ClusterCacheIT {
     }
 
     @Test
+    void aReadCommittedTransactionDoesNotCacheWhatItReadBeforeAnEviction() {
+        ApplicationContextRunner withDatabase = application.withBean(
+                PlatformTransactionManager.class,
+                () -> new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        withDatabase.run(context -> {
+            Cache cache = cache(context, "prices");
+            TransactionTemplate transaction =
+                    new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+            transaction.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
+            transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+            transaction.executeWithoutResult(reader -> {
+                String entity = "old"; // JPA's persistence context returns it until the transaction ends
+                transaction.executeWithoutResult(writer -> cache.evict("apple"));
+                cache.get("apple", () -> entity);
+                cache.get("plum", () -> "unchanged");
+            });
+            assertThat(((CaffeineCache) cache).getNativeCache().asMap()).containsOnlyKeys("plum");
+        });
+    }
+
+    @Test
     void aNewTransactionAfterACommitLeavesNoSnapshotOnTheThread() {
         ApplicationContextRunner withDatabase = application.withBean(
                 PlatformTransactionManager.class,
