@@ -21,6 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class TransactionSnapshot implements TransactionSynchronization {
     private static final Object KEY = new Object();
+    /** For a cache that was opened after the transaction began, and so may have missed an eviction of any key. */
+    private static final long BEFORE_ALL_EVICTIONS = Long.MIN_VALUE;
 
     private final Map<ClusterCache<?, ?>, Long> stamps = new HashMap<>(); // never iterated
 
@@ -57,7 +59,7 @@ final class TransactionSnapshot implements TransactionSynchronization {
     /** Returns the stamp for what this thread is about to read. */
     static long stamp(ClusterCache<?, ?> cache) {
         return TransactionSynchronizationManager.getResource(KEY) instanceof TransactionSnapshot snapshot
-                ? snapshot.stamps.getOrDefault(cache, 0L)
+                ? snapshot.stamps.getOrDefault(cache, BEFORE_ALL_EVICTIONS)
                 : cache.stamp();
     }
 

@@ -320,6 +320,29 @@ class ClusterCacheIT {
     }
 
     @Test
+    void aTransactionCachesNothingThatItLoadsInACacheThatWasOpenedAfterItBegan() {
+        ApplicationContextRunner withDatabase = application.withBean(
+                PlatformTransactionManager.class,
+                () -> new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        withDatabase.run(context -> {
+            Prices prices = context.getBean(Prices.class);
+            TransactionTemplate transaction =
+                    new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+            Runnable load = () -> {
+                prices.get("apple", () -> {});
+                prices.getOnce("pear", () -> {});
+            };
+
+            transaction.executeWithoutResult(status -> load.run());
+            CaffeineCache cache = (CaffeineCache) cache(context, "prices");
+            assertThat(cache.getNativeCache().asMap()).isEmpty();
+
+            transaction.executeWithoutResult(status -> load.run());
+            assertThat(cache.getNativeCache().asMap()).containsOnlyKeys("apple", "pear");
+        });
+    }
+
+    @Test
     void aNewTransactionAfterACommitLeavesNoSnapshotOnTheThread() {
         ApplicationContextRunner withDatabase = application.withBean(
                 PlatformTransactionManager.class,
