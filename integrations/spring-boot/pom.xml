@@ -20,6 +20,7 @@
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><optional>true</optional></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-orm</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><scope>test</scope></dependency>
     <!-- Caffeine itself comes with the application, or not at all. -->
     <dependency>

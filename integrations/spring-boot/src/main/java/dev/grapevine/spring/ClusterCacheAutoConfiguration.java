@@ -9,6 +9,8 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
@@ -38,6 +40,17 @@ class ClusterCacheAutoConfiguration {
         @Bean
         static ClusterCachePostProcessor grapevineCachePostProcessor(BeanFactory beans) {
             return new ClusterCachePostProcessor(beans);
+        }
+
+        @Configuration(proxyBeanMethods = false)
+        @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+        @ConditionalOnClass(name = "org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor")
+        @ConditionalOnProperty(name = "spring.jpa.open-in-view", havingValue = "true", matchIfMissing = true)
+        static class WithOpenInView {
+            @Bean
+            RequestSnapshot grapevineCacheRequestSnapshot(ClusterCachePostProcessor processor) {
+                return new RequestSnapshot(processor.caches());
+            }
         }
 
         /** Spring creates a cache on its first use. */

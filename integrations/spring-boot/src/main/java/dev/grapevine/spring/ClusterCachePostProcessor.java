@@ -47,6 +47,11 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
         this.beans = beans;
     }
 
+    /** Returns a live view of the caches that are connected. */
+    Collection<ClusterCaffeineCache> caches() {
+        return connected.values();
+    }
+
     /** Spring creates the cache interceptor together with the first post-processor that has no priority. */
     @Override
     public int getOrder() {
@@ -60,7 +65,7 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (CacheChange.HAS_TRANSACTIONS) TransactionSnapshot.takeAtEachBegin(bean, connected.values());
+        if (CacheChange.HAS_TRANSACTIONS) TransactionSnapshot.takeAtEachBegin(bean, caches());
         if (!getsProxy(bean.getClass())) return bean;
         ProxyFactory proxy = new ProxyFactory(bean);
         proxy.setProxyTargetClass(true); // it may be injected by its class

@@ -6,6 +6,7 @@ import dev.grapevine.caffeine.ClusterCache;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,8 @@ final class ClusterCaffeineCache extends CaffeineCache {
     }
 
     private long loadStamp() {
+        if (CacheStamps.OF_REQUEST.get() instanceof CacheStamps request)
+            return request.of(cluster); // older than its transactions
         return CacheChange.HAS_TRANSACTIONS ? TransactionSnapshot.stamp(cluster) : cluster.stamp();
     }
 
@@ -101,10 +104,17 @@ final class ClusterCaffeineCache extends CaffeineCache {
         return local.retrieve(key);
     }
 
-    /** Caffeine removes a pending future at once, so an eviction during the load needs no stamp. */
+    /** Caffeine removes a pending future at once, so only an eviction before the load needs a stamp. */
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> valueLoader) {
-        return local.retrieve(key, valueLoader);
+        long stamp = loadStamp();
+        AtomicBoolean isLoaded = new AtomicBoolean();
+        CompletableFuture<T> value = local.retrieve(key, () -> {
+            isLoaded.set(true);
+            return valueLoader.get();
+        });
+        if (isLoaded.get()) cluster.discardIfEvicted(key, stamp);
+        return value;
     }
 
     @Override

@@ -3,9 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.caffeine.ClusterCache;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -21,12 +19,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class TransactionSnapshot implements TransactionSynchronization {
     private static final Object KEY = new Object();
-    /** For a cache that was opened after the transaction began, and so may have missed an eviction of any key. */
-    private static final long BEFORE_ALL_EVICTIONS = Long.MIN_VALUE;
 
-    private final Map<ClusterCache<?, ?>, Long> stamps = new HashMap<>(); // never iterated
+    private final CacheStamps stamps;
 
-    private TransactionSnapshot() {}
+    private TransactionSnapshot(CacheStamps stamps) {
+        this.stamps = stamps;
+    }
 
     /**
      * Does nothing unless the bean is a transaction manager that blocks.
@@ -49,9 +47,7 @@ final class TransactionSnapshot implements TransactionSynchronization {
     private static void take(Collection<ClusterCaffeineCache> caches) {
         if (!TransactionSynchronizationManager.isSynchronizationActive()
                 || TransactionSynchronizationManager.hasResource(KEY)) return;
-        TransactionSnapshot snapshot = new TransactionSnapshot();
-        for (ClusterCaffeineCache cache : caches)
-            snapshot.stamps.put(cache.cluster(), cache.cluster().stamp());
+        TransactionSnapshot snapshot = new TransactionSnapshot(new CacheStamps(caches));
         TransactionSynchronizationManager.registerSynchronization(snapshot);
         snapshot.resume();
     }
@@ -59,7 +55,7 @@ final class TransactionSnapshot implements TransactionSynchronization {
     /** Returns the stamp for what this thread is about to read. */
     static long stamp(ClusterCache<?, ?> cache) {
         return TransactionSynchronizationManager.getResource(KEY) instanceof TransactionSnapshot snapshot
-                ? snapshot.stamps.getOrDefault(cache, BEFORE_ALL_EVICTIONS)
+                ? snapshot.stamps.of(cache)
                 : cache.stamp();
     }
 

@@ -29,6 +29,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
@@ -44,6 +45,8 @@ import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
@@ -317,6 +320,57 @@ class ClusterCacheIT {
             });
             assertThat(((CaffeineCache) cache).getNativeCache().asMap()).containsOnlyKeys("plum");
         });
+    }
+
+    @Test
+    void aRequestWithOpenInViewDoesNotCacheWhatItReadBeforeAnEviction() {
+        WebApplicationContextRunner web = new WebApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(
+                        GrapevineAutoConfiguration.class,
+                        ClusterCacheAutoConfiguration.class,
+                        CacheAutoConfiguration.class))
+                .withUserConfiguration(Prices.class)
+                .withPropertyValues("grapevine.cluster=shop");
+        web.run(context -> {
+            Cache cache = cache(context, "prices");
+            context.getBean(RequestSnapshot.class)
+                    .doFilter(new MockHttpServletRequest(), new MockHttpServletResponse(), (request, response) -> {
+                        String entity = "old"; // JPA returns it until the request ends
+                        cache.evict("apple");
+                        cache.get("apple", () -> entity);
+                        cache.get("plum", () -> "unchanged");
+                    });
+            assertThat(((CaffeineCache) cache).getNativeCache().asMap()).containsOnlyKeys("plum");
+            cache.get("apple", () -> "new");
+            assertThat(cache.get("apple", String.class)).isEqualTo("new");
+        });
+        web.withPropertyValues("spring.jpa.open-in-view=false")
+                .run(context -> assertThat(context).doesNotHaveBean(RequestSnapshot.class));
+    }
+
+    @Test
+    void aTransactionDoesNotCacheAFutureOfWhatItReadBeforeAnEviction() {
+        application
+                .withBean(
+                        PlatformTransactionManager.class,
+                        () -> new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")))
+                .withBean(CacheManager.class, () -> {
+                    CaffeineCacheManager manager = new CaffeineCacheManager();
+                    manager.setAsyncCacheMode(true);
+                    return manager;
+                })
+                .run(context -> {
+                    Cache cache = cache(context, "prices");
+                    var transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+                    transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+                    transaction.executeWithoutResult(reader -> {
+                        transaction.executeWithoutResult(writer -> cache.evict("apple"));
+                        for (String key : List.of("apple", "plum"))
+                            cache.retrieve(key, () -> CompletableFuture.completedFuture("old"))
+                                    .join();
+                    });
+                    assertThat(((CaffeineCache) cache).getNativeCache().asMap()).containsOnlyKeys("plum");
+                });
     }
 
     @Test
