@@ -54,6 +54,7 @@ final class DeltaPuller {
     private final WriteSpreader spreader;
     private final FullReconciliation reconciliation;
     private final ZoneFallback zoneFallback;
+    private final SizeLimit limit;
     private final Map<Address, Source> sources = new LinkedHashMap<>();
     private final Map<Long, Wanted> pulled = new HashMap<>(); // the origins of all sources; never iterated
     private final Timers<Address> timeouts = new Timers<>();
@@ -67,7 +68,9 @@ final class DeltaPuller {
             VersionRefuter refuter,
             WriteSpreader spreader,
             FullReconciliation reconciliation,
-            ZoneFallback zoneFallback) {
+            ZoneFallback zoneFallback,
+            SizeLimit limit) {
+        this.limit = limit;
         this.zoneFallback = zoneFallback;
         this.context = context;
         this.outbox = outbox;
@@ -123,8 +126,13 @@ final class DeltaPuller {
             refuter.refuteIfForged(origin, offered.version());
             return false;
         }
-        if (isPulling(origin) || rounds.isIgnored(origin)) return false;
+        if (isPulling(origin) || isFutile(origin)) return false;
         return isStream || offered.hasNewsFor(context.store.logs.get(origin));
+    }
+
+    /** Returns whether the reply would be dropped. The writer would wait for ever for a follower that pulls and never advances. */
+    private boolean isFutile(long origin) {
+        return rounds.isIgnored(origin) || limit.refuses(origin);
     }
 
     private void pull(Address peer, Source source) {
@@ -188,7 +196,7 @@ final class DeltaPuller {
                             && source.hadNews
                             && context.nowNanos - wanted.advancedNanos < context.settings.intervalNanos();
             boolean stays = (wanted.askedVersion < 0 || wanted.wasOfferedAgain || hasAdvanced && mayHaveMore)
-                    && !rounds.isIgnored(item.getKey());
+                    && !isFutile(item.getKey());
             wanted.wasOfferedAgain = false;
             if (!stays) pulled.remove(item.getKey());
             return !stays;

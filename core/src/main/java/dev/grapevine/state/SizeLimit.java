@@ -2,7 +2,9 @@ package dev.grapevine.state;
 
 import dev.grapevine.membership.Member;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -28,6 +30,7 @@ final class SizeLimit {
     private final StateUsage usage;
     private final Limit own;
     private final Map<String, Long> announced = new TreeMap<>();
+    private final Set<Long> refused = new HashSet<>(); // origins, by hash, in this overflow; never iterated
     private volatile Limit lowest;
     private volatile boolean hasOverflowed; // and lacks updates for that reason
 
@@ -111,8 +114,16 @@ final class SizeLimit {
     /** Returns whether all of a peer's updates may be merged. */
     boolean admits(Segment segment) {
         if (!isOver(false) && !isOver(true)) return true;
-        return segment.items().stream()
+        boolean isAdmitted = segment.items().stream()
                 .allMatch(item -> item.entry() == null || admits(item.key(), item.requireEntry()));
+        if (isAdmitted) return true;
+        refused.add(segment.origin().hash());
+        return false;
+    }
+
+    /** Returns whether this replica has refused updates of an origin, and still has no room for them. */
+    boolean refuses(long origin) {
+        return hasOverflowed && refused.contains(origin) && (isOver(false) || isOver(true));
     }
 
     /** Returns whether a peer's entry may be merged. If not, this replica has overflowed until {@link #onReconciled}. */
@@ -131,6 +142,7 @@ final class SizeLimit {
     /** Notes that this replica has taken all that a peer had. */
     void onReconciled() {
         hasOverflowed = false;
+        refused.clear();
     }
 
     /** Thread-safe. */

@@ -122,7 +122,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         quotas = new Quotas(context, limit);
         reconciliation = new FullReconciliation(context, outbox, rounds, limit);
         zoneFallback = new ZoneFallback(context, outbox);
-        puller = new DeltaPuller(context, outbox, rounds, refuter, spreader, reconciliation, zoneFallback);
+        puller = new DeltaPuller(context, outbox, rounds, refuter, spreader, reconciliation, zoneFallback, limit);
         pulls = new PullResponder(context, outbox, puller);
         deltas =
                 new DeltaExchange(context, outbox, rounds, refuter, reconciliation, puller, pulls, limit, zoneFallback);

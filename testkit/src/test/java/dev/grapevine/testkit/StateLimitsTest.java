@@ -211,6 +211,31 @@ class StateLimitsTest {
         assertThat(map(small, "m").keys()).hasSize(41);
     }
 
+    // It overflows with the data of a member that has left, so it lacks nothing of the writer's when that begins.
+    @GrapevineTest(nodes = 2, seeds = 2)
+    @Tag("slow")
+    void aMemberThatIsTooSmallDoesNotStallTheWriterThatItAloneFollows(SimulatedCluster cluster) {
+        start(cluster, i -> i == 2);
+        for (int i = 0; i < 200; i++)
+            map(cluster.node(0), "m").put("k" + i, new byte[LARGE]).join();
+        cluster.runFor(ofSeconds(2));
+        cluster.node(0).close();
+        Grapevine small = cluster.add();
+        cluster.eventually("it overflows", ofSeconds(5), () -> small.health().has(Kind.STATE_OVERFLOW));
+        cluster.runFor(ofSeconds(5));
+        LwwMap<byte[]> map = map(cluster.node(1), "m");
+        for (int i = 0; i < 20; i++)
+            cluster.eventually("the write is applied", ofSeconds(2), map.put("new" + i, new byte[LARGE])::isDone);
+        for (int i = 0; i < 200; i++)
+            cluster.eventually("the delete is applied", ofSeconds(2), map.remove("k" + i)::isDone);
+        cluster.eventually(
+                "it has caught up",
+                ofSeconds(60),
+                () -> !small.health().has(Kind.STATE_OVERFLOW)
+                        && map(small, "m").keys().equals(map.keys()));
+        assertThat(map.keys()).hasSize(20);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"first", "last"})
     @Tag("slow")
