@@ -29,8 +29,8 @@ final class PullResponder {
     private record Waiting(
             int pullId, int maxBytes, Map<Long, Long> versions, List<VersionRange> held, long untilNanos) {}
 
-    /** The origins in a peer's last pull or keepalive. */
-    private record Puller(Set<Long> origins, long heardNanos) {}
+    /** A peer's last pull or keepalive. {@code pullId} is 0 if that pull was dropped, or its reply may have been lost. */
+    private record Puller(int pullId, Set<Long> origins, long heardNanos) {}
 
     private final ReplicaContext context;
     private final Outbox outbox;
@@ -47,10 +47,25 @@ final class PullResponder {
 
     void onPull(Address from, Pull pull) {
         Map<Long, Long> versions = OriginVersion.byOrigin(pull.versions());
-        pullers.putLast(from, new Puller(versions.keySet(), context.nowNanos));
+        Puller before = pullers.putLast(from, new Puller(pull.id(), versions.keySet(), context.nowNanos));
         if (pullers.size() > context.limits.get(Limit.WAITING_PULLS)) pullers.pollFirstEntry();
-        if (pull.maxBytes() > 0)
+        if (pull.maxBytes() > 0) {
             add(from, pull.id(), Math.min(pull.maxBytes(), PullWindow.MAX_BYTES), versions, pull.held());
+            if (!isWaiting(from, pull)) onReplyLost(from);
+        } else if (!isWaiting(from, pull) && (before == null || before.pullId() != pull.id())) {
+            // The peer takes other traffic for the reply, and would wait as long as that lasts. If a reply is under way
+            // after all, it arrives first.
+            outbox.sendBulk(from, new Delta(List.of(), false, pull.id(), 0), true);
+        }
+    }
+
+    private boolean isWaiting(Address peer, Pull pull) {
+        return waiting.get(peer) instanceof Waiting request && request.pullId() == pull.id();
+    }
+
+    /** Notes that a peer may never get the reply to its pull. Its next keepalive then gets an empty one. */
+    void onReplyLost(Address peer) {
+        pullers.computeIfPresent(peer, (key, last) -> new Puller(0, last.origins(), last.heardNanos()));
     }
 
     /**

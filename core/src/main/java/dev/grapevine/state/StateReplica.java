@@ -214,7 +214,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 }
             }
             case Input.DigestMismatch(Address peer) -> scuttlebutt.begin(peer);
-            case Input.SendFailed(Address peer) -> puller.stop(peer);
+            case Input.SendFailed(Address peer) -> {
+                puller.stop(peer);
+                pulls.onReplyLost(peer);
+            }
             default -> {}
         }
         if (input instanceof Input.Tick) tick(node);

@@ -7,6 +7,7 @@ import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.state.StateMessage.Comparison;
@@ -226,6 +227,31 @@ class ExchangeRulesTest {
         node.receive(1, new Offer(remote(9), false));
         node.handle(new Input.SendFailed<>(address(1)));
         assertThat(requestsFrom(2)).isTrue();
+    }
+
+    private List<Delta> pull(int peer, int id, int maxBytes, long version) {
+        node.receive(peer, new Pull(id, maxBytes, REMOTE.hash(), node.own(version)));
+        return node.sent(Delta.class);
+    }
+
+    @Test
+    void aKeepaliveEndsAPullOnlyIfItsReplyMayHaveBeenLost() {
+        node.put("k", 1);
+        assertThat(pull(1, 7, PullWindow.MIN_BYTES, 0)).hasSize(1);
+        assertThat(pull(1, 7, 0, 0)).isEmpty();
+        node.handle(new Input.SendFailed<>(address(1)));
+        assertThat(pull(1, 7, 0, 0)).containsExactly(new Delta(List.of(), false, 7, 0));
+        assertThat(pull(1, 7, 0, 0)).isEmpty();
+    }
+
+    @Test
+    void aKeepaliveEndsAPullThatWasDroppedButNotOneThatIsHeld() {
+        node.put("large", 100_000);
+        int dropped = Limit.WAITING_PULLS.defaultValue() + 1;
+        for (int peer = 1; peer <= dropped; peer++)
+            assertThat(pull(peer, 7, PullWindow.MIN_BYTES, 1)).isEmpty();
+        assertThat(pull(1, 7, 0, 1)).isEmpty();
+        assertThat(pull(dropped, 7, 0, 1)).containsExactly(new Delta(List.of(), false, 7, 0));
     }
 
     @Test
