@@ -263,7 +263,8 @@ final class HealthInvariants {
                     .filter(kind -> !isDueToPodsThatAreDown(history, instance, kind, at))
                     .filter(kind -> kind != Kind.COLLECTION_FULL || !ExpiryInvariants.isCacheFull(history, at, at))
                     // A few large values take longer than the limit for lagging at that rate, so the lag is real.
-                    .filter(kind -> kind != Kind.STATE_LAGGING
+                    // So are the timeouts of waits for the members that lag.
+                    .filter(kind -> kind != Kind.STATE_LAGGING && kind != Kind.REPLICATION_FAILING
                             || !history.setup().has(Option.SLOW_REPLICATION)
                             || !history.setup().has(Option.LARGE_VALUES))
                     // That option comes with bursts that are larger than the buffer, so the loss is real.

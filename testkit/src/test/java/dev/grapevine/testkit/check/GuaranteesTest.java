@@ -146,6 +146,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Thirteen nodes sync over a megabyte from one, at 64 KiB a second. So that one's waits for a quorum really time out. */
+    @Test
+    @Tag("nightly")
+    void waitsThatTheBandwidthLimitMakesTimeOutAreNoFalseAlarm() {
+        new Checker()
+                .replay(
+                        "seed=1799042039259 members=13 ledger disks shared-machines short-separation arbiter slow-replication large-values settle(0,0,0) reinstall(0.039,1,2) scale-in(9.364,3,3)")
+                .assertPassed();
+    }
+
     /** A wait fails after more than an hour without any change. Health says so for 40 s, in which a sample must fall. */
     @Test
     void aReportLateInALongFaultIsSeen() {
