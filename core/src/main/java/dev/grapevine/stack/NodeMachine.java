@@ -529,7 +529,7 @@ public final class NodeMachine implements Machine {
             // Only neighbors are probed, so nothing else would find the way to another node of an overlay.
             boolean isOverlay = message instanceof Message.Overlay && membership.memberAt(to.address()) == null;
             // A failed member must hear of its failure to return, even if by now only TCP reaches it.
-            boolean asksToReturn = message instanceof Message.MemberRecord(Member member)
+            boolean asksToReturn = message instanceof Message.MemberRecord(Member member, long failedMillis)
                     && member.status() == Status.FAILED
                     && member.address().equals(to.address());
             transport.send(

@@ -187,8 +187,7 @@ final class AntiEntropy {
             if (listed) matched[index] = true;
             // Only a peer that still lists a member needs to know that it left.
             boolean differs = listed && summary.versions()[index] != context.table.versionHash(row);
-            if (differs || !listed && member.status() != Status.LEFT)
-                context.send(from, new Message.MemberRecord(member));
+            if (differs || !listed && member.status() != Status.LEFT) context.send(from, memberUpdates.recordOf(row));
             if (differs && member.status() == Status.FAILED)
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
         }
@@ -212,7 +211,7 @@ final class AntiEntropy {
             if ((filter & 1L << tag(i)) == 0) continue;
             Member member = context.table.member(i);
             if (Arrays.binarySearch(requested, tag(i)) < 0 || member.status() == Status.LEFT) continue;
-            context.send(from, new Message.MemberRecord(member));
+            context.send(from, memberUpdates.recordOf(i));
             budget -= MessageCodec.sizeBytes(member);
         }
     }
@@ -230,7 +229,7 @@ final class AntiEntropy {
             // Our record is newer. Send it back, so that one exchange updates both sides.
             if (MemberOrder.isOlderThan(remote, local.generation(), local.incarnation(), local.status())
                     && MemberHashes.versionHash(local) != MemberHashes.versionHash(remote))
-                context.send(from, new Message.MemberRecord(local));
+                context.send(from, memberUpdates.recordOf(row));
             if (remote.isLive() && local.status() == Status.FAILED)
                 prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
             return;
@@ -248,14 +247,14 @@ final class AntiEntropy {
                     prober.checkClaim(suspect, remote);
             }
             case FAILED -> {
-                if (local == null) memberUpdates.addFailed(remote, from);
+                if (local == null) memberUpdates.addFailed(remote, record.failedMillis(), from);
                 else if (local.isLive()) {
                     if (local.generation() < remote.generation()) memberUpdates.applyAlive(remote, 1, from);
                     prober.checkClaim(context.table.state(row), remote);
                 } else {
                     MemberState state = context.table.state(row);
                     memberUpdates.replace(state, remote);
-                    memberUpdates.scheduleReconnect(state);
+                    memberUpdates.onFailed(state, record.failedMillis());
                 }
             }
             case LEFT -> {

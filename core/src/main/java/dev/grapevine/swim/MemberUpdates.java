@@ -183,13 +183,13 @@ final class MemberUpdates {
     }
 
     /** Adds a member that had failed before this node knew of it, without an event. */
-    void addFailed(Member claim, ReturnAddress from) {
+    void addFailed(Member claim, long failedMillis, ReturnAddress from) {
         // At the limit, keep the known ones. Otherwise anti-entropy would evict and re-add them endlessly.
         if (context.limits.isReached(Limit.FAILED_MEMBERS, context.table.failed()) || hasTombstone(claim, from)) return;
         int row = context.table.add(claim, context.provenance(from.address(), 1));
         version++;
         context.changedNanos = context.nowNanos;
-        onFailed(context.table.state(row));
+        onFailed(context.table.state(row), failedMillis);
     }
 
     void onLeft(Update.Left left, ReturnAddress from) {
@@ -304,11 +304,23 @@ final class MemberUpdates {
 
     // ---- failed members ----
 
-    /** Schedules reconnect probes and reaping for a member that has just failed. */
-    void onFailed(MemberState state) {
+    /** Returns a row for anti-entropy. The age of a failure follows from the time of its reaping. */
+    Message.MemberRecord recordOf(int row) {
+        Member member = context.table.member(row);
+        if (member.status() != Status.FAILED) return new Message.MemberRecord(member);
+        long remainingNanos =
+                Objects.requireNonNull(context.table.state(row).timeout).atNanos() - context.nowNanos;
+        return new Message.MemberRecord(
+                member, (context.settings.reapFailedAfterNanos() - Math.max(0, remainingNanos)) / 1_000_000);
+    }
+
+    /** Schedules reconnect probes and reaping for a member that failed so long ago. */
+    void onFailed(MemberState state, long failedMillis) {
         Invariant.check(state.member.status() == Status.FAILED, "only a failed member is scheduled for reaping");
         scheduleReconnect(state);
-        setTimeout(state, context.nowNanos + context.settings.reapFailedAfterNanos());
+        setTimeout(
+                state,
+                context.nowNanos + Math.max(0, context.settings.reapFailedAfterNanos() - failedMillis * 1_000_000));
         while (context.limits.isExceeded(Limit.FAILED_MEMBERS, context.table.failed())) {
             MemberState oldest = Collections.min(
                     context.table.states(Status.FAILED), Comparator.comparingLong(MemberState::sinceNanos));

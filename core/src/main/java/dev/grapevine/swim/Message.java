@@ -126,8 +126,17 @@ public sealed interface Message extends Encodable, NamesSender {
      */
     record SyncPull(int[] nameTags) implements Message {}
 
-    /** The sender's record of one member, sent during a join or anti-entropy. */
-    record MemberRecord(Member member) implements Message {}
+    /**
+     * The sender's record of one member, sent during a join or anti-entropy.
+     *
+     * @param failedMillis how long the member has been failed, so that newcomers do not put its reaping off; otherwise 0
+     */
+    record MemberRecord(Member member, long failedMillis) implements Message {
+        /** Creates a record of a member that has not failed, or one for that member itself. */
+        public MemberRecord(Member member) {
+            this(member, 0);
+        }
+    }
 
     /**
      * Another node uses the receiver's name. The one that has been in the cluster longer keeps it.

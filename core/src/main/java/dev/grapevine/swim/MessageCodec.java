@@ -107,7 +107,11 @@ final class MessageCodec {
             }
             case Message.SyncPull(int[] nameTags) ->
                 new Message.SyncPull(f.ints(nameTags, f.count(nameTags.length, MAX_LISTED, 4)));
-            case Message.MemberRecord(Member member) -> new Message.MemberRecord(member(member, f, onMember));
+            case Message.MemberRecord(Member member, long failedMillis) -> {
+                Member visited = member(member, f, onMember);
+                yield new Message.MemberRecord(
+                        visited, visited.status() == Status.FAILED ? f.varint(failedMillis, 0, MAX_MILLIS) : 0);
+            }
             case Message.NameConflict(Member other, long ageMillis) ->
                 new Message.NameConflict(member(other, f, onMember), f.varint(ageMillis, 0, MAX_MILLIS));
             case Update.Alive(Member member, int hops) -> new Update.Alive(member(member, f, onMember), f.u8(hops));

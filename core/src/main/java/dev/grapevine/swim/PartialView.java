@@ -72,7 +72,7 @@ final class PartialView implements ViewStrategy {
             case Message.Ack ack -> prober.onAck(ack, from, antiEntropy);
             case Message.PingRequest request -> prober.onPingRequest(request, from);
             case Message.Nack nack -> prober.onNack(nack, from);
-            case Message.MemberRecord(Member member) -> onMemberRecord(member, from);
+            case Message.MemberRecord record -> onMemberRecord(record.member(), from);
             case Message.Join(Member member, Address to, int receiver) ->
                 onOverlayMessage(member, new HyParView.Message.Join(), from);
             case Message.Overlay(Member member, HyParView.Message overlayMessage) ->

@@ -328,7 +328,7 @@ final class SuspicionTracker {
             if (state.member.status() == Status.FAILED) {
                 memberUpdates.replace(state, state.member.withStatus(Status.FAILED, update.incarnation()));
                 context.disseminate(update.forwarded());
-                memberUpdates.scheduleReconnect(state);
+                memberUpdates.onFailed(state, 0);
             }
             return;
         }
@@ -372,7 +372,7 @@ final class SuspicionTracker {
         memberUpdates.replace(state, before.withStatus(Status.FAILED, incarnation));
         state.provenance = context.provenance(state.provenance.from(), evidence.hops());
         memberUpdates.publishChange(Kind.FAILED, state, before, evidence.withStatus(Status.FAILED, incarnation));
-        memberUpdates.onFailed(state);
+        memberUpdates.onFailed(state, 0);
     }
 
     private Evidence reportedEvidence(Member member, Update.Failed update, ReturnAddress from) {

@@ -71,6 +71,7 @@ class MembershipMessageTest {
                 new Message.SyncPull(new int[0]),
                 new Message.SyncPull(new int[] {-1, 0, 1}),
                 new Message.MemberRecord(EXTREME_MEMBER.withStatus(Status.LEFT, 1)),
+                new Message.MemberRecord(EXTREME_MEMBER.withStatus(Status.FAILED, 1), 86_400_000),
                 new Message.NameConflict(EXTREME_MEMBER, 86_400_000),
                 new Message.Announce(0, 0, -1, Message.Announce.Kind.JOINED, List.of(), List.of()),
                 new Message.Announce(

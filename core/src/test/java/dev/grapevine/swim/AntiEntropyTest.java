@@ -103,6 +103,18 @@ class AntiEntropyTest {
         assertThat(probesWithin(6 * INTERVAL)).isGreaterThanOrEqualTo(5);
     }
 
+    /** The member left, returned and failed while this node was cut off. */
+    @Test
+    void aNewerFailureDoesNotInheritTheTimeoutOfALeave() {
+        node.receive(address(1), new Message.MemberRecord(member(4).withStatus(Status.LEFT, 1)));
+        Member failed = member(4).withGeneration(member(4).generation() + 1).withStatus(Status.FAILED, 0);
+        node.receive(address(1), new Message.MemberRecord(failed));
+        node.clear();
+        node.runFor(2 * LAN.tombstoneTimeoutNanos());
+        assertThat(node.events(MembershipEvent.MemberChanged.class))
+                .noneMatch(change -> change.kind() == MembershipEvent.Kind.LEFT);
+    }
+
     @Test
     void aFloodOfRequestsIsNotAnswered() {
         Message request = new Message.SyncRequest(4, new int[16]);

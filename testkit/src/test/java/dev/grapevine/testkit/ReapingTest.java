@@ -55,6 +55,28 @@ class ReapingTest {
         assertThat(changes).endsWith(Kind.FAILED, Kind.LEFT, Kind.REAPED);
     }
 
+    /** With a deploy every day, no node runs for the three days of the default. */
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aFailedMemberIsReapedInTimeAlthoughNoNodeRunsForThatLong(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).reapFailedAfter(REAP_AFTER));
+        cluster.awaitJoined();
+        cluster.crash(2);
+        Duration due = cluster.now().plus(REAP_AFTER);
+        for (int deploys = 0; deploys < 3; deploys++) {
+            cluster.runFor(REAP_AFTER.dividedBy(4));
+            for (int index = 0; index < 2; index++) {
+                cluster.restart(index);
+                cluster.runFor(Duration.ofSeconds(15));
+            }
+        }
+
+        cluster.runFor(due.minus(cluster.now()));
+        for (Grapevine node : cluster.up()) assertThat(failed(node)).containsExactly("node-2");
+        cluster.runFor(Duration.ofMinutes(1)); // for the detection of the failure
+        for (Grapevine node : cluster.up())
+            assertThat(node.member("node-2").map(Member::status)).contains(Status.LEFT);
+    }
+
     /** Beyond their limit, members list different failed members, and nobody can take the node state of all of them. */
     @Test
     void aNewcomerDoesNotWaitForTheNodeStateOfFailedMembersThatItDoesNotList() {
