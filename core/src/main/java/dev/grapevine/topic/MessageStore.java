@@ -290,7 +290,7 @@ final class MessageStore {
         // No member has reported the oldest retained batch, so skip the gap after a timeout. It is a loss even if it
         // predates the join, since members out of reach may still retain it.
         Position gapEnd = log.gapEnd();
-        if (log.contiguousUpTo() == 0 && gapEnd != null && gapEnd.number() < context.maxAhead) {
+        if (log.isReliable() && log.contiguousUpTo() == 0 && gapEnd != null && gapEnd.number() < context.maxAhead) {
             if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
             else reportLostUpTo(log, gapEnd, List.of(), context.nowNanos);

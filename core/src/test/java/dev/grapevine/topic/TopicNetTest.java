@@ -943,6 +943,20 @@ class TopicNetTest {
     }
 
     @Test
+    void aNewcomerDoesNotMissTheEarlierBatchesOfABestEffortPublisher() {
+        start(3);
+        PublisherId publisher = new PublisherId("away", 1, Guarantee.BEST_EFFORT, 30_000);
+        var second = new TopicMessage.Payload(publisher.key(), publisher, 0, 0, true, Batches.single(2, new byte[3]));
+        net.inject(2, new Input.Received<>(net.address(0), second));
+        net.run(60 * SECOND);
+
+        assertThat(delivered(2)).hasSize(1);
+        assertThat(net.events())
+                .noneMatch(published -> published.event() instanceof Lost
+                        || published.event() instanceof TopicEvent.LostOnUnknownTopics);
+    }
+
+    @Test
     void aBatchThatExpiresWhileItIsHeldBackFarAheadIsReportedAsLost() {
         start(3);
         int ahead = 2 * Limits.DEFAULT.get(Limit.BATCHES_AHEAD);
