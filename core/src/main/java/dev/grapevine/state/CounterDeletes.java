@@ -32,12 +32,16 @@ final class CounterDeletes {
             if (run != null && run.ledger() != null) runs.addAll(run.ledger().runs());
         });
         // Not again what this process has named. Another's name may never reach the rest.
-        runs.removeIf(run -> context.store.entryOf(keyOf(run)).hasValueOf(context.sharedOrigin));
+        runs.removeIf(run -> isNamedByThisProcess(run, context));
         if (runs.isEmpty()) return 0;
         long timestamp = context.clock.next(0);
         for (long run : runs) context.store.put(context.sharedOrigin, keyOf(run), null, Value.DELETED, timestamp);
         return context.store.put(
                 context.sharedOrigin, StateKey.shared(COUNTERS, namespace), null, Value.DELETED, timestamp);
+    }
+
+    static boolean isNamedByThisProcess(long run, ReplicaContext context) {
+        return context.store.entryOf(keyOf(run)).hasValueOf(context.sharedOrigin);
     }
 
     /** Returns the namespace of the counter whose delete this key records; null for any other key. */

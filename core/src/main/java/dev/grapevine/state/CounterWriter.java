@@ -102,10 +102,18 @@ final class CounterWriter {
     LocalWrite delete(StateKey counter) {
         List<StateKey> keys = new ArrayList<>();
         Namespaces.forEachEntry(store, counter.namespace(), (key, entry) -> {
-            if (!entry.isTombstone() || entry.context().get(context.sharedOrigin) == 0) keys.add(key);
+            if (!isOwnTombstone(key, entry)) keys.add(key);
         });
         long version = CounterDeletes.add(counter.namespace(), context);
         for (StateKey key : keys) version = store.removeOrRepeat(context.sharedOrigin, key, null);
         return new LocalWrite(counter, context.sharedOrigin, version);
+    }
+
+    /** This process is also in the vector of a run that it has only written. Its delete would have named that run. */
+    private boolean isOwnTombstone(StateKey key, Entry entry) {
+        long run = CounterRun.idOf(key);
+        return entry.isTombstone()
+                && entry.context().get(context.sharedOrigin) != 0
+                && (run < 0 || CounterDeletes.isNamedByThisProcess(run, context));
     }
 }

@@ -115,11 +115,12 @@ class CounterScopeTest {
     }
 
     /** So a wait for the replication of the second delete covers the first. */
-    @Test
-    void aDeleteRepeatsAnotherMembersThatNotAllHave() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aDeleteRepeatsAnotherMembersThatNotAllHave(int writer) {
         World world = new World(new ThreeReplicas(Limits.DEFAULT), 0);
         var net = world.replicas.net;
-        world.add(0);
+        world.add(writer);
         net.run(5 * SECOND);
         net.intercept(arrival -> {
             if (arrival.to() != 2) arrival.deliver().run();
