@@ -179,7 +179,9 @@ final class NodeLauncher {
             };
             EventRouter router = new EventRouter(machine, listeners, health, keeper, logger);
             if (config.recording().isPresent())
-                recorder = Recorder.open(config.recording().get(), NodeMachine.KIND, config.name, randomSeed, settings);
+                recorder = Recorder.tryOpen(
+                                config.recording().get(), NodeMachine.KIND, config.name, randomSeed, settings)
+                        .orElse(null);
             Machine hosted = recorder == null ? machine : recorder.wrap(machine);
             if (store != null && binding.isSimulated() && storage == null) store.makeDeterministic();
             if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store, keeper);

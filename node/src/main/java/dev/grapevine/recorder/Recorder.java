@@ -10,10 +10,12 @@ import dev.grapevine.store.WriteAheadLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +83,21 @@ public final class Recorder implements AutoCloseable {
     public static Recorder open(
             RecorderSettings settings, String machine, String name, long seed, Record machineSettings) {
         return open(settings, machine, name, seed, machineSettings, WorkerPool.SHARED::execute);
+    }
+
+    /**
+     * Like {@link #open}, but only warns if a writable directory takes no recording, as on a full disk. That would not
+     * stop a running node either.
+     */
+    public static Optional<Recorder> tryOpen(
+            RecorderSettings settings, String machine, String name, long seed, Record machineSettings) {
+        try {
+            return Optional.of(open(settings, machine, name, seed, machineSettings));
+        } catch (UncheckedIOException failed) {
+            if (!Files.isDirectory(settings.directory()) || !Files.isWritable(settings.directory())) throw failed;
+            LOG.warn("{}: starting without a recording: {}", name, failed.getMessage());
+            return Optional.empty();
+        }
     }
 
     /** @param writer runs tasks one at a time, on another thread than the machine's */

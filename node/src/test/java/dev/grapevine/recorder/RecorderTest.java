@@ -3,6 +3,7 @@ package dev.grapevine.recorder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
@@ -58,6 +59,19 @@ class RecorderTest {
     Path directory;
 
     private final Effects effects = new Effects();
+
+    /** A file in the place of an old recording stands in for a full disk. */
+    @Test
+    void onlyAWrongDirectoryKeepsANodeFromStarting() throws IOException {
+        Path file = Files.createFile(directory.resolve("a-0000000000000"));
+        try (Grapevine node =
+                Grapevine.builder("a").bind("127.0.0.1:0").record(directory).start()) {
+            assertThat(node.liveMembers()).isOne();
+        }
+        assertThatThrownBy(() ->
+                        Grapevine.builder("a").bind("127.0.0.1:0").record(file).start())
+                .hasMessageContaining("cannot record in " + file);
+    }
 
     private Recorder open(RecorderSettings settings) {
         return Recorder.open(settings, "echo", "a node/ü", 42, new Settings("word", 3));
