@@ -66,7 +66,8 @@ public interface ORSet<E> {
      * Removes all elements of the local replica. An empty set takes no space. This is no transaction, and an element that is
      * added again before the future completes may be removed. Cost: O(n).
      *
-     * @return the last write, whose replication implies that of the others; fails if any of them does
+     * @return the last write, whose replication implies that of this node's earlier ones, but not that of other nodes'
+     *     removals; fails if any of the writes does
      */
     CompletableFuture<WriteResult> clear();
 

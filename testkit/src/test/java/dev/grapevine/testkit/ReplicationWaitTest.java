@@ -52,6 +52,21 @@ class ReplicationWaitTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
+    void aRetriedClearIsReplicatedOnlyOnceEveryMemberHasTheFirst(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        var tokens = cluster.node(0).state().set("tokens", Codec.STRING);
+        tokens.add("t").join().replicatedToAll().join();
+        Fault partition = cluster.partition(2);
+        assertTimesOut(tokens.clear().join().replicatedToAll(Duration.ofMillis(100)), "node-2");
+        assertTimesOut(tokens.clear().join().replicatedToAll(Duration.ofMillis(100)), "node-2");
+
+        partition.heal();
+        tokens.clear().join().replicatedToAll().join();
+        assertThat(cluster.node(2).state().set("tokens", Codec.STRING).contains("t"))
+                .isFalse();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
     void podsThatReturnAtTheirAddressUnderNewNamesBlockNoWait(SimulatedCluster cluster) {
         int[] starts = {0};
         cluster.settings(i -> Grapevine.builder("pod-" + starts[0]++));

@@ -82,6 +82,7 @@ record StateRepairs(
         if (type == CollectionType.COUNTER) return state.counter(name).delete();
         StateKey collection = type.collection(name);
         return replica.writeInParts(
+                collection,
                 keys,
                 key -> new StateCommand.Write(
                         new StateKey(collection.owner(), collection.namespace(), key),
@@ -116,7 +117,7 @@ record StateRepairs(
                         : "set the quota of '" + collection + "' to " + bytes
                                 + " bytes on all members, until it is reset",
                 bytes == 0 ? List.of() : risksOfQuota(quotas, collection, bytes),
-                audit -> awaitReplication(replica.writeInParts(Set.of(collection), name -> override)));
+                audit -> awaitReplication(replica.writeInParts(override.key(), Set.of(collection), name -> override)));
     }
 
     private static List<String> risksOfQuota(Quotas quotas, String collection, long bytes) {

@@ -109,6 +109,7 @@ final class LocalORSet<E> implements ORSet<E> {
         Set<String> keys = new LinkedHashSet<>();
         reader.names(key -> true, key -> key).forEachRemaining(keys::add);
         return replica.writeInParts(
+                StateKey.shared(namespace, ""),
                 keys,
                 key -> new StateCommand.Write(StateKey.shared(namespace, key), value, null, false, timeToLiveMillis));
     }

@@ -13,15 +13,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
 
 /** Asks the machine to wait for the replication of one write. */
 final class LocalWriteResult implements WriteResult {
-    private final @Nullable StateKey key; // null after a putAll of no keys
+    private final StateKey key;
     private final CompletableFuture<List<LocalWrite>> applied; // writes whose replication implies that of this one
     private final Driver driver;
 
-    LocalWriteResult(@Nullable StateKey key, CompletableFuture<List<LocalWrite>> applied, Driver driver) {
+    LocalWriteResult(StateKey key, CompletableFuture<List<LocalWrite>> applied, Driver driver) {
         this.key = key;
         this.applied = applied;
         this.driver = driver;
@@ -45,12 +44,6 @@ final class LocalWriteResult implements WriteResult {
 
     private CompletableFuture<ReplicationResult> whenReplicated(int members, Duration timeout) {
         long timeoutNanos = Waits.toNanos(timeout);
-        if (key == null) {
-            CompletableFuture<ReplicationResult> nothing = driver.promise(); // its dependent stages may be waited for
-            nothing.complete(new ReplicationResult(List.of(), 0, false));
-            return nothing;
-        }
-
         var wait =
                 new StateCommand.AwaitReplication(key, 0, 0, members, timeoutNanos); // it follows the write's command
         if (applied.state() == Future.State.SUCCESS)
@@ -66,8 +59,6 @@ final class LocalWriteResult implements WriteResult {
 
     @Override
     public String toString() {
-        if (key == null) return "no write";
-
         String collection = Namespaces.collectionOf(key);
         return Namespaces.isCounter(key.namespace()) ? collection : collection + "/" + key.name();
     }

@@ -149,23 +149,26 @@ public record Replica(
         } catch (CommandRejectedException e) {
             return writes.reject(e);
         }
-        return addAll(updates);
+        return addAll(keys.apply(""), updates);
     }
 
     /** Writes to any number of keys, a part at a time, so that the write queue does not overflow. */
-    public CompletableFuture<WriteResult> writeInParts(Set<String> names, Function<String, StateCommand.Write> write) {
+    public CompletableFuture<WriteResult> writeInParts(
+            StateKey collection, Set<String> names, Function<String, StateCommand.Write> write) {
         List<String> all = List.copyOf(names);
-        CompletableFuture<WriteResult> last = addAll(List.of());
+        CompletableFuture<WriteResult> last = addAll(collection, List.of());
         for (int from = 0; from < all.size(); from += WRITES_PER_PART) {
             List<String> part = all.subList(from, Math.min(all.size(), from + WRITES_PER_PART));
-            last = last.thenCompose(earlier -> addAll(part.stream().map(write).toList()));
+            last = last.thenCompose(
+                    earlier -> addAll(collection, part.stream().map(write).toList()));
         }
         return last;
     }
 
-    private CompletableFuture<WriteResult> addAll(List<StateCommand.Write> updates) {
+    /** Without updates, the result still stands for this node's earlier writes, such as the call that this one retries. */
+    private CompletableFuture<WriteResult> addAll(StateKey collection, List<StateCommand.Write> updates) {
         CompletableFuture<WriteResult> all = driver.promise();
-        all.complete(new LocalWriteResult(null, new CompletableFuture<>(), driver));
+        all.complete(new LocalWriteResult(collection, new CompletableFuture<>(), driver));
         for (StateCommand.Write update : updates)
             all = all.thenCombine(writes.add(update.key(), update), (earlier, later) -> later);
         return all;
