@@ -53,13 +53,14 @@ class ClusterCacheAutoConfiguration {
             }
         }
 
-        /** Spring creates a cache on its first use. */
+        /** Spring creates a cache on its first use. Declared ones are connected now, so that their first transaction can fill them. */
         @Bean
         SmartInitializingSingleton grapevineCacheAnnouncement(
                 Grapevine node, ObjectProvider<CacheManager> managers, Environment environment) {
             return () -> {
                 if (managers.stream().findAny().isPresent())
                     ClusterCache.announceApplication(node, environment.getProperty("spring.application.name", ""));
+                managers.stream().forEach(manager -> manager.getCacheNames().forEach(manager::getCache));
             };
         }
     }

@@ -397,6 +397,24 @@ class ClusterCacheIT {
     }
 
     @Test
+    void aDeclaredCacheIsFilledByItsFirstTransaction() {
+        application
+                .withPropertyValues("spring.cache.cache-names=prices")
+                .withBean(
+                        PlatformTransactionManager.class,
+                        () -> new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")))
+                .run(context -> {
+                    Prices prices = context.getBean(Prices.class);
+                    new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+                            .executeWithoutResult(status -> {
+                                prices.get("apple", () -> {});
+                                prices.get("apple", () -> {});
+                            });
+                    assertThat(prices.loads()).isOne();
+                });
+    }
+
+    @Test
     void aNewTransactionAfterACommitLeavesNoSnapshotOnTheThread() {
         ApplicationContextRunner withDatabase = application.withBean(
                 PlatformTransactionManager.class,
