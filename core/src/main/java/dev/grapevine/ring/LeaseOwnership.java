@@ -244,6 +244,7 @@ final class LeaseOwnership implements OwnershipStrategy {
         boolean isBusy = lease.reachesQuorum(now) && !configuration.hasArbiter()
                 || holder.isLeased()
                 || configuration.epoch() > poll.epoch()
+                || recovery.obstacle() instanceof Obstacle.MayRunAt // the coordinator may not know those members
                 || store != null
                         && (store.isWriting()
                                 || store.decides() && (poll.nextEpoch() > 0 || poll.arbiter() != store.id()));

@@ -112,6 +112,8 @@ final class RingInstance {
             onAnnouncement();
         }
         membersChanged |= needsSize != ownership.needsSize();
+        // A member that had failed before this node heard of it causes no event, but may be running the ring.
+        membersChanged |= ownership.obstacle() != null && context.node().snapshot() != listed;
         if (context.nowNanos() >= nextReadNanos()) read(context);
         ownership.advance(goal, members, context);
         if (isGroup())

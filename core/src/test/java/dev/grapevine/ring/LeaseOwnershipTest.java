@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
@@ -140,6 +141,17 @@ class LeaseOwnershipTest {
         assertThat(next(Poll.class).nextEpoch())
                 .as("the epoch for which members are to give up their votes")
                 .isZero();
+    }
+
+    /** The coordinator may never have heard of them. */
+    @Test
+    void aMemberRefusesARecoveryWhileMembersThatItKnowsMayRunTheRing() {
+        context.members.replaceAll(
+                member -> member.name().compareTo("n3") < 0 ? member : member.withStatus(Status.FAILED, 0));
+        context.nowNanos += MemberLease.RETRY_NANOS;
+        advance();
+        receive(new Poll(7, 0, 0, Attributes.NO_ARBITER));
+        assertThat(context.sent(PollReply.class).getLast().waitMillis()).isEqualTo(PollReply.BUSY);
     }
 
     @Test

@@ -147,6 +147,25 @@ class RingRecoveryTest {
         monitor.awaitOwners(RECOVERY);
     }
 
+    /** They hear of the ring's members from a node outside the ring, as members that have failed already. That causes no event. */
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void newcomersStartNoRingBesideMembersThatFailedBeforeTheyJoined(SimulatedCluster cluster) {
+        RingOptions options = RingOptions.exclusive(3);
+        List<Ring> running =
+                List.of(cluster.node(1).ring("leader", options), cluster.node(2).ring("leader", options));
+        cluster.eventually("the ring runs", RECOVERY, () -> running.stream().allMatch(Ring::isStable));
+        cluster.partition(1, 2);
+        cluster.runFor(ofSeconds(40));
+
+        List<Ring> newcomers =
+                List.of(cluster.add().ring("leader", options), cluster.add().ring("leader", options));
+        cluster.runFor(COLD_START_TIMEOUT.plus(RECOVERY));
+
+        assertThat(running).allMatch(Ring::isStable);
+        for (Ring ring : newcomers)
+            assertThat(ring.unavailableReason().orElse("it runs")).contains("may have one: node-1, node-2");
+    }
+
     @GrapevineTest(nodes = 3, seeds = 3)
     @Tag("slow")
     void aMajorityThatReturnsUnderNewNamesNeedsForceLeave(SimulatedCluster cluster) {
