@@ -324,7 +324,6 @@ final class FullReconciliation {
                 session.receivedCount == finished.sentCount(),
                 "a peer's progress is adopted only with all entries that it sent");
         CoverageProbe.RECONCILIATION_FINISHED.hit();
-        limit.onReconciled();
         // Adopt the peer's progress, except for this node's origins and those whose entries were ignored.
         store.finishReconciliation(
                 peerCompleted.filter(origin -> context.members.accepts(origin)
@@ -333,6 +332,7 @@ final class FullReconciliation {
                         && !origin.equals(context.nodeStateOrigin)
                         && !origin.equals(context.sharedOrigin)),
                 finished.collected());
+        limit.onReconciled();
         long roundNanos = context.nowNanos - session.roundStartNanos;
         // If rounds do not get shorter, another peer may have a better link.
         if (roundNanos > LAST_ROUND_INTERVALS * context.settings.intervalNanos() && roundNanos < session.lastRoundNanos)

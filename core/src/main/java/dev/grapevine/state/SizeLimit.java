@@ -31,6 +31,7 @@ final class SizeLimit {
     private final Limit own;
     private final Map<String, Long> announced = new TreeMap<>();
     private final Set<Long> refused = new HashSet<>(); // origins, by hash, in this overflow; never iterated
+    private VersionVector lastRefused = VersionVector.EMPTY; // the context of that entry
     private volatile Limit lowest;
     private volatile boolean hasOverflowed; // and lacks updates for that reason
 
@@ -98,6 +99,10 @@ final class SizeLimit {
         return heldBytes(isControl) > OVERFLOW_FACTOR * own.bytes(isControl);
     }
 
+    private boolean isFull() {
+        return isOver(false) || isOver(true);
+    }
+
     private long heldBytes(boolean isControl) {
         return usage.totalBytes(isControl) + usage.expiredBytes(isControl);
     }
@@ -113,7 +118,7 @@ final class SizeLimit {
 
     /** Returns whether all of a peer's updates may be merged. */
     boolean admits(Segment segment) {
-        if (!isOver(false) && !isOver(true)) return true;
+        if (!isFull()) return true;
         boolean isAdmitted = segment.items().stream()
                 .allMatch(item -> item.entry() == null || admits(item.key(), item.requireEntry()));
         if (isAdmitted) return true;
@@ -123,7 +128,7 @@ final class SizeLimit {
 
     /** Returns whether this replica has refused updates of an origin, and still has no room for them. */
     boolean refuses(long origin) {
-        return hasOverflowed && refused.contains(origin) && (isOver(false) || isOver(true));
+        return hasOverflowed && refused.contains(origin) && isFull();
     }
 
     /** Returns whether a peer's entry may be merged. If not, this replica has overflowed until {@link #onReconciled}. */
@@ -136,11 +141,13 @@ final class SizeLimit {
         if (!hasOverflowed)
             context.publish(new StateEvent.CapacityExceeded(heldBytes(isControl), own.bytes(isControl)));
         hasOverflowed = true;
+        lastRefused = remote.context();
         return false;
     }
 
-    /** Notes that this replica has taken all that a peer had. */
+    /** Notes that this replica has taken all that a peer had, and its versions. That peer may lack the same updates. */
     void onReconciled() {
+        if (isFull() && !context.store.hasSeen(lastRefused)) return;
         hasOverflowed = false;
         refused.clear();
     }

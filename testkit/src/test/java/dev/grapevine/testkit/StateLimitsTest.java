@@ -211,6 +211,34 @@ class StateLimitsTest {
         assertThat(map(small, "m").keys()).hasSize(41);
     }
 
+    // If only the keys that they lack are deleted, they stay full, but lack nothing.
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @Tag("slow")
+    void membersThatAreTooSmallDoNotEndEachOthersOverflow(boolean makesRoom) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            start(cluster, i -> i > 0);
+            LwwMap<byte[]> map = map(cluster.node(0), "m");
+            for (int i = 0; i < 36; i++) cluster.await(map.put("k" + i, new byte[1 << 20]));
+            List<Grapevine> small = List.of(cluster.add(), cluster.add());
+            cluster.runFor(ofSeconds(5));
+
+            cluster.always(
+                    "both say that they lack data",
+                    ofSeconds(30),
+                    () -> small.stream().allMatch(node -> node.health().has(Kind.STATE_OVERFLOW)));
+
+            for (String key : List.copyOf(map.keys()))
+                if (makesRoom == map(small.getFirst(), "m").get(key).isPresent()) cluster.await(map.remove(key));
+            cluster.eventually(
+                    "both have caught up",
+                    ofSeconds(60),
+                    () -> small.stream()
+                            .allMatch(node -> !node.health().has(Kind.STATE_OVERFLOW)
+                                    && map(node, "m").keys().equals(map.keys())));
+        }
+    }
+
     // It overflows with the data of a member that has left, so it lacks nothing of the writer's when that begins.
     @GrapevineTest(nodes = 2, seeds = 2)
     @Tag("slow")
