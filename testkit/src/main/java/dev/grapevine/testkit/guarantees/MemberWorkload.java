@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
 import dev.grapevine.testkit.faults.AddressReuse;
+import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Setup.Option;
@@ -24,6 +25,28 @@ final class MemberWorkload implements Workload {
     static boolean hadJoined(Instance instance, double at) {
         return instance.history().events(Joined.class).stream()
                 .anyMatch(joined -> joined.instance() == instance && joined.at() <= at);
+    }
+
+    /**
+     * Returns whether a process had seen another by some time, or had met one that had seen it before. A member that is
+     * first heard of as failed causes no event.
+     */
+    static boolean hadHeardOf(Instance instance, Instance other, double at) {
+        return firstSeen(instance, other) <= at
+                || instance.history().instances().stream().anyMatch(third -> {
+                    double met = firstSeen(instance, third);
+                    // One that has not seen it in turn was only hearsay, and has told it nothing.
+                    return met <= at && firstSeen(third, instance) <= at && firstSeen(third, other) <= met;
+                });
+    }
+
+    private static double firstSeen(Instance instance, Instance other) {
+        for (Event<Sees> sees : instance.history().events(Sees.class))
+            if (sees.instance() == instance
+                    && sees.fact().member().equals(other.name())
+                    && sees.at() >= other.startedAt()
+                    && sees.at() <= other.endedAt()) return sees.at();
+        return History.NEVER;
     }
 
     /** The process is the first that holds application data. */

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
@@ -130,7 +131,7 @@ final class Quorums {
                         || recent.stream().anyMatch(instance -> !instance.pod().hasArbiter()));
         return Excuse.SECOND_COLD_START.applies(
                         checks,
-                        hasNoArbiter && hasWaited && hasSurplus
+                        hasNoArbiter && hasWaited && hasSurplus && mayHaveBeenStrangers(history, since, at)
                                 || haveDifferentArbiters
                                         && (mayStartAlone || hasWaited && hasSurplus)
                                         && recent.stream()
@@ -142,14 +143,40 @@ final class Quorums {
     /** Returns whether a newcomer may have given up on the seeds that it could not reach, reaped them, or never heard of them. */
     static boolean hasWaitedForSeeds(History history, double at) {
         double since = history.lastHealthy(at);
+        return firstEndOfWait(history, since, at) <= at;
+    }
+
+    private static double firstEndOfWait(History history, double since, double at) {
         double timeout = history.had(since, at, Cause.UNLISTED_PODS)
                 ? 0
                 : ColdStarts.CLOCK_RATE
                         * Math.min(
                                 history.setup().coldStartTimeout(),
                                 history.setup().reapFailedAfter());
-        return recentParticipants(history, at)
-                .anyMatch(instance -> instance.startedAt() >= since && instance.startedAt() + timeout <= at);
+        return participantsBetween(history, since, at)
+                .filter(instance -> instance.startedAt() >= since)
+                .mapToDouble(instance -> instance.startedAt() + timeout)
+                .min()
+                .orElse(History.NEVER);
+    }
+
+    /** Returns whether members may have reaped each other, or a newcomer could start a ring before it heard of an older participant. */
+    private static boolean mayHaveBeenStrangers(History history, double since, double at) {
+        if (at - since >= ColdStarts.CLOCK_RATE * history.setup().reapFailedAfter()) return true;
+        // A full list reaps earlier.
+        for (Event<MemberWorkload.Sees> sees : history.events(MemberWorkload.Sees.class))
+            if (sees.fact().change() == MembershipEvent.Kind.REAPED && sees.at() >= since && sees.at() <= at)
+                return true;
+        double endOfWait = firstEndOfWait(history, since, at);
+        return participantsBetween(history, since, at)
+                .filter(newcomer -> newcomer.startedAt() >= since)
+                .anyMatch(newcomer -> {
+                    double earliest = Math.max(endOfWait, newcomer.startedAt() + MEETING_SECONDS);
+                    return newcomer.endedAt() >= earliest
+                            && participantsBetween(history, earliest, at)
+                                    .anyMatch(older -> older.id() < newcomer.id()
+                                            && !MemberWorkload.hadHeardOf(newcomer, older, earliest));
+                });
     }
 
     /** Members that have met, but still waited for their seeds, know nothing of a ring once they have reaped each other. */
