@@ -287,6 +287,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Newcomers in a partition hear from a node outside the ring that its members have failed. That is no excuse for a second ring. */
+    @Test
+    @Tag("nightly")
+    void newcomersThatHaveHeardOfTheRingsMembersStartNoSecondOne() {
+        new Checker()
+                .replay(
+                        "seed=2 members=4 rings bystanders new-addresses three-voters one-ring light-load settle(0,0,0) partition(1,110,2) scale-out(25,0.1,3) scale-out(1,0.1,4)")
+                .assertPassed();
+    }
+
     /** Two rings start in a partition. Only the one with the higher tokens runs a job, and it ends before they meet. */
     @Test
     @Tag("nightly")
