@@ -160,13 +160,10 @@ final class Quorums {
                 .orElse(History.NEVER);
     }
 
-    /** Returns whether members may have reaped each other, or a newcomer could start a ring before it heard of an older participant. */
+    /** Returns whether a running participant was taken for gone, or a newcomer could start a ring before it heard of an older participant. */
     private static boolean mayHaveBeenStrangers(History history, double since, double at) {
-        if (at - since >= ColdStarts.CLOCK_RATE * history.setup().reapFailedAfter()) return true;
-        // A full list reaps earlier.
         for (Event<MemberWorkload.Sees> sees : history.events(MemberWorkload.Sees.class))
-            if (sees.fact().change() == MembershipEvent.Kind.REAPED && sees.at() >= since && sees.at() <= at)
-                return true;
+            if (sees.at() >= since && sees.at() <= at && isWronglyGone(history, sees)) return true;
         double endOfWait = firstEndOfWait(history, since, at);
         return participantsBetween(history, since, at)
                 .filter(newcomer -> newcomer.startedAt() >= since)
@@ -177,6 +174,14 @@ final class Quorums {
                                     .anyMatch(older -> older.id() < newcomer.id()
                                             && !MemberWorkload.hadHeardOf(newcomer, older, earliest));
                 });
+    }
+
+    /** It was reaped, or the seed provider has dropped it. */
+    private static boolean isWronglyGone(History history, Event<MemberWorkload.Sees> sees) {
+        MembershipEvent.Kind change = sees.fact().change();
+        return (change == MembershipEvent.Kind.LEFT || change == MembershipEvent.Kind.REAPED)
+                && participants(history, sees.at()).stream()
+                        .anyMatch(instance -> instance.name().equals(sees.fact().member()));
     }
 
     /** Members that have met, but still waited for their seeds, know nothing of a ring once they have reaped each other. */

@@ -297,6 +297,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Four nodes of three part during the first start. The side that starts the ring cannot renew its rows in the seed table. */
+    @Test
+    @Tag("nightly")
+    void aSecondRingIsExcusedIfTheSeedProviderDroppedTheFirstBeforeItWasSeenToRun() {
+        new Checker()
+                .replay(
+                        "seed=7301255 members=4 rings staggered-start database-seeds three-voters partition(0,28.306,1)")
+                .assertPassed();
+    }
+
     /** Two rings start in a partition. Only the one with the higher tokens runs a job, and it ends before they meet. */
     @Test
     @Tag("nightly")
