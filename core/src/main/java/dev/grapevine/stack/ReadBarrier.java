@@ -21,6 +21,9 @@ import java.util.function.Predicate;
  * phase of a quorum register (Attiya, Bar-Noy and Dolev, 1995) without the write-back, so it is not linearizable.
  *
  * <p>All live members are asked, since a write may have reached only one. Calls that arrive during a round share the next.
+ * Each {@link Goal} has a barrier of its own, so that no call times out behind a round that waits for more than it does.
+ *
+ * <p>Callers take silence for a partition. So timeouts count only the time in which this process runs, and can hear a response.
  */
 public final class ReadBarrier {
     /** What a call waits for. */
@@ -45,8 +48,10 @@ public final class ReadBarrier {
 
     private static final int MAX_NAMED_PEERS = 10;
 
-    private record Waiter(long id, Goal goal, long deadlineNanos) {}
+    /** @param deadlineNanos by {@link #runningNanos} */
+    private record Waiter(long id, long deadlineNanos) {}
 
+    private final Goal goal;
     private final StateReplica state;
     private final LongFunction<StalenessMessage> request;
     private final List<Waiter> current = new ArrayList<>();
@@ -57,11 +62,14 @@ public final class ReadBarrier {
     private long retryNanos;
     private long caughtUpNanos = Long.MIN_VALUE;
     private int minLive;
-    private boolean comparesState; // in this round; the hashes and versions grow with the cluster
+    private long runningNanos; // a clock that stands still in a pause
+    private long startRunningNanos;
+    private long lastInputNanos;
 
     private long nextDeadlineNanos = Long.MAX_VALUE;
 
-    ReadBarrier(StateReplica state, LongFunction<StalenessMessage> request) {
+    ReadBarrier(Goal goal, StateReplica state, LongFunction<StalenessMessage> request) {
+        this.goal = goal;
         this.state = state;
         this.request = request;
     }
@@ -76,7 +84,8 @@ public final class ReadBarrier {
     }
 
     void add(long id, Await call, long nowNanos) {
-        next.add(new Waiter(id, call.goal, nowNanos + Math.clamp(call.timeoutNanos, 0, Long.MAX_VALUE / 4)));
+        advanceClock(nowNanos);
+        next.add(new Waiter(id, runningNanos + Math.clamp(call.timeoutNanos, 0, Long.MAX_VALUE / 4)));
         if (current.isEmpty()) nextDeadlineNanos = nowNanos;
     }
 
@@ -90,6 +99,7 @@ public final class ReadBarrier {
     void advance(ProtocolContext context, List<Effect<StalenessMessage>> effects) {
         long nowNanos = context.nowNanos();
         if (nowNanos < nextDeadlineNanos) return;
+        advanceClock(nowNanos);
         if (current.isEmpty() || nowNanos - startNanos >= ROUND_NANOS) startRound(nowNanos);
         List<Member> peers = context.freshSnapshot().members().stream()
                 .filter(member -> member.status() != Status.LEFT
@@ -101,18 +111,17 @@ public final class ReadBarrier {
         String obstacle = obstacle(peers.size() + 1, silent, context);
         minLive = state.minLiveMembers(peers.size() + 1, nowNanos);
         boolean hasContact = peers.size() + 1 - silent.size() >= minLive && !context.hasStartedInMinority();
+        boolean comparesState = goal != Goal.CONTACT; // the hashes and versions grow with the cluster
         if (comparesState && obstacle.isEmpty()) caughtUpNanos = Math.min(startNanos, nowNanos);
         boolean hasReachableState = missing.isEmpty()
-                && (nowNanos - startNanos >= SILENCE_NANOS || silent.stream().noneMatch(Member::isLive));
-        complete(
-                current,
-                waiter -> switch (waiter.goal) {
-                    case CONTACT -> hasContact;
-                    case MAJORITY_STATE -> obstacle.isEmpty();
-                    case REACHABLE_STATE -> obstacle.isEmpty() || hasReachableState;
-                },
-                true,
-                effects);
+                && (runningNanos - startRunningNanos >= SILENCE_NANOS
+                        || silent.stream().noneMatch(Member::isLive));
+        boolean isReached = switch (goal) {
+            case CONTACT -> hasContact;
+            case MAJORITY_STATE -> obstacle.isEmpty();
+            case REACHABLE_STATE -> obstacle.isEmpty() || hasReachableState;
+        };
+        complete(current, waiter -> isReached, true, effects);
         if (current.isEmpty()) {
             nextDeadlineNanos = next.isEmpty() ? Long.MAX_VALUE : nowNanos;
             advance(context, effects);
@@ -127,10 +136,16 @@ public final class ReadBarrier {
         TimedOut timedOut =
                 new TimedOut(obstacle, silent.stream().map(Member::name).toList());
         for (List<Waiter> waiters : List.of(current, next))
-            complete(waiters, waiter -> waiter.deadlineNanos <= nowNanos, timedOut, effects);
+            complete(waiters, waiter -> waiter.deadlineNanos <= runningNanos, timedOut, effects);
         nextDeadlineNanos = current.isEmpty() && next.isEmpty()
                 ? Long.MAX_VALUE
                 : missing.isEmpty() ? retryNanos : nowNanos + CHECK_NANOS;
+    }
+
+    /** While a call waits, the barrier is due within the time of a retry, so a longer gap is a pause. */
+    private void advanceClock(long nowNanos) {
+        runningNanos += Math.clamp(nowNanos - lastInputNanos, 0, RETRY_NANOS);
+        lastInputNanos = nowNanos;
     }
 
     private static void complete(
@@ -142,10 +157,10 @@ public final class ReadBarrier {
     private void startRound(long nowNanos) {
         current.addAll(next);
         next.clear();
-        comparesState = current.stream().anyMatch(waiter -> waiter.goal != Goal.CONTACT);
         responded.clear();
         missing.clear();
         startNanos = Math.max(startNanos + 1, nowNanos);
+        startRunningNanos = runningNanos;
         retryNanos = nowNanos;
     }
 
@@ -153,7 +168,7 @@ public final class ReadBarrier {
     private String obstacle(int members, List<Member> silent, ProtocolContext context) {
         missing.removeIf(state::isSettled);
         if (context.hasStartedInMinority()) return describeMinority(context.awaitedPeers());
-        boolean awaitsStragglers = context.nowNanos() - startNanos < STRAGGLER_NANOS
+        boolean awaitsStragglers = runningNanos - startRunningNanos < STRAGGLER_NANOS
                 && silent.stream().anyMatch(Member::isLive);
         if (2 * silent.size() >= members || awaitsStragglers)
             return "only " + (members - silent.size()) + " of " + members + " members have responded";

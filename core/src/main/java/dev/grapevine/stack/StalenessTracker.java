@@ -11,6 +11,7 @@ import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MembershipSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +51,7 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     private final boolean hasState;
     private final long periodNanos;
     private final ArrayDeque<Asked> outstanding = new ArrayDeque<>(MAX_OUTSTANDING);
-    private final ReadBarrier barrier;
+    private final ReadBarrier[] barriers; // by goal
     private long confirmedNanos;
     private @Nullable Target target;
     private @Nullable DigestCompared unexplained; // the latest mismatch with another peer than the one asked last
@@ -64,7 +65,9 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     StalenessTracker(StateReplica state, MembershipSettings settings) {
         this.state = state;
-        this.barrier = new ReadBarrier(state, this::request);
+        this.barriers = Arrays.stream(ReadBarrier.Goal.values())
+                .map(goal -> new ReadBarrier(goal, state, this::request))
+                .toArray(ReadBarrier[]::new);
         this.hasState = !settings.partialView();
         this.periodNanos = Math.max(MIN_PERIOD_NANOS, settings.probeIntervalNanos());
     }
@@ -72,8 +75,9 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
     /** Returns the time as of which the state is known to be current; {@link Long#MAX_VALUE} if it cannot be stale. */
     public long currentAsOfNanos() {
         if (isAlone || !hasState) return Long.MAX_VALUE;
-        return Math.max(
-                barrier.caughtUpNanos(), target == null ? confirmedNanos : Math.min(confirmedNanos, target.askedNanos));
+        long asOfNanos = target == null ? confirmedNanos : Math.min(confirmedNanos, target.askedNanos);
+        for (ReadBarrier barrier : barriers) asOfNanos = Math.max(asOfNanos, barrier.caughtUpNanos());
+        return asOfNanos;
     }
 
     /** Returns the staleness from which the state counts as lagging. A healthy node stays well below it. */
@@ -88,7 +92,9 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
 
     @Override
     public long nextDeadlineNanos() {
-        return Math.min(nextDeadlineNanos, barrier.nextDeadlineNanos());
+        long deadlineNanos = nextDeadlineNanos;
+        for (ReadBarrier barrier : barriers) deadlineNanos = Math.min(deadlineNanos, barrier.nextDeadlineNanos());
+        return deadlineNanos;
     }
 
     @Override
@@ -105,16 +111,17 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
             case Input.Received(Address from, StalenessMessage.Ping(long askedNanos)) ->
                 effects.add(new Effect.Send<>(from, new StalenessMessage.Pong(askedNanos)));
             case Input.Received(Address from, StalenessMessage.Pong(long askedNanos)) ->
-                barrier.onResponse(from, new Response(askedNanos, List.of()), context);
+                barrier(ReadBarrier.Goal.CONTACT).onResponse(from, new Response(askedNanos, List.of()), context);
             case Input.Received(Address from, Response response) -> {
                 onResponse(from, response, nowNanos);
-                barrier.onResponse(from, response, context);
+                for (ReadBarrier barrier : barriers) barrier.onResponse(from, response, context);
             }
-            case Input.CommandReceived(long id, ReadBarrier.Await call) -> barrier.add(id, call, nowNanos);
+            case Input.CommandReceived(long id, ReadBarrier.Await call) ->
+                barrier(call.goal()).add(id, call, nowNanos);
             default -> {}
         }
         checkTarget(nowNanos);
-        barrier.advance(context, effects);
+        for (ReadBarrier barrier : barriers) barrier.advance(context, effects);
         if (!hasState || context.liveMembers() <= 1) {
             // No input announces that a seed has turned out to be this node.
             nextDeadlineNanos = context.isJoining() ? nowNanos + periodNanos : Long.MAX_VALUE;
@@ -124,6 +131,10 @@ public final class StalenessTracker implements Protocol<StalenessMessage, Stalen
             ask(target == null ? nextPeer(context) : List.of(target.peer), context, effects);
         publishChange(nowNanos, effects);
         nextDeadlineNanos = target == null ? nextRequestNanos() : nowNanos + periodNanos / CHECKS_PER_PERIOD;
+    }
+
+    private ReadBarrier barrier(ReadBarrier.Goal goal) {
+        return barriers[goal.ordinal()];
     }
 
     private void updatePeers(ProtocolContext context) {

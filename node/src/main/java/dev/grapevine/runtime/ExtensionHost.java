@@ -74,7 +74,10 @@ public interface ExtensionHost {
     /** Returns whether the data directory listed this member at the start. */
     boolean wasPeer(String member);
 
-    /** Completes when the node has all state that a majority had at this call, or fails with a {@code ClusterTimeoutException}. */
+    /**
+     * Completes when the node has all state that a majority had at this call, or fails with a {@code ClusterTimeoutException}.
+     * A pause of this process does not count towards the timeout, here and in the next two methods.
+     */
     CompletableFuture<Void> readBarrier(Duration timeout);
 
     /** Like {@link #readBarrier}, but the members that respond within a second need not be a majority. */

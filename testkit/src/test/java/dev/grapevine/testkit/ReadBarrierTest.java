@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +58,43 @@ class ReadBarrierTest {
             ExtensionHost.of(cluster.node(0)).catchUp(Duration.ofSeconds(3)).join();
             assertThat(map(cluster, 0).get("k")).contains("v" + i);
             cluster.runFor(Duration.ofSeconds(2));
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aNodeThatWaitsForStateStillReachesTheMajority(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.builder("node-" + i).stateBytesPerSecond(1_024));
+        cluster.awaitJoined();
+        for (int i = 0; i < 16; i++)
+            map(cluster, 1).put("k" + i, "v".repeat(64 << 10)).join();
+        ExtensionHost lagging = ExtensionHost.of(cluster.node(0));
+        CompletableFuture<Void> barrier = lagging.readBarrier(Duration.ofSeconds(10));
+        cluster.runFor(Duration.ofMillis(10));
+
+        lagging.contactMajority(Duration.ofSeconds(1)).join();
+
+        assertThat(barrier).isNotDone();
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 2)
+    void aPauseDoesNotUseUpTheTimeThatTheOthersHaveToRespond(SimulatedCluster cluster) {
+        cluster.awaitJoined();
+        ExtensionHost host = ExtensionHost.of(cluster.node(0));
+        for (Duration pause : List.of(Duration.ofMillis(1_200), Duration.ofSeconds(30))) {
+            Fault full = cluster.partition(0); // as when its socket's buffer overflows
+            CompletableFuture<Void> contact = host.contactMajority(Duration.ofSeconds(1));
+            CompletableFuture<Void> catchUp = host.catchUp(Duration.ofSeconds(5));
+            cluster.runFor(Duration.ofMillis(10));
+            cluster.pause(0);
+            map(cluster, 1).put("k", pause.toString()).join();
+            cluster.runFor(pause);
+            full.heal();
+            cluster.resume(0);
+
+            catchUp.join();
+            assertThat(map(cluster, 0).get("k")).contains(pause.toString());
+            contact.join();
+            cluster.runFor(Duration.ofMinutes(1));
         }
     }
 
