@@ -31,7 +31,8 @@ final class BoundedStaleness implements AutoCloseable {
     static final Duration BOUND = Duration.ofSeconds(3);
 
     private static final Logger LOG = LoggerFactory.getLogger(BoundedStaleness.class);
-    private static final Duration ATTEMPT_TIMEOUT = BOUND.dividedBy(3);
+    private static final int ATTEMPTS_PER_BOUND = 3;
+    private static final Duration ATTEMPT_TIMEOUT = BOUND.dividedBy(ATTEMPTS_PER_BOUND);
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
     private final Grapevine node;
@@ -53,7 +54,8 @@ final class BoundedStaleness implements AutoCloseable {
     /** Blocks until every instance that serves a read has this write, and all earlier ones of this node. */
     void awaitVisible(WriteResult write) {
         long startNanos = host.driver().nowNanos();
-        awaitLiveMembers(write);
+        // In attempts, so that a pause of this process uses up only one.
+        for (int attempt = 0; attempt < ATTEMPTS_PER_BOUND; attempt++) if (reachesLiveMembers(write)) break;
         // A member is declared failed sooner than the bound, and may yet resume within it.
         long restNanos = Math.min(startNanos, lastFailureNanos())
                 + BOUND.toNanos()
@@ -79,17 +81,19 @@ final class BoundedStaleness implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    private void awaitLiveMembers(WriteResult write) {
+    private boolean reachesLiveMembers(WriteResult write) {
         int live = node.liveMembers();
-        if (live == 1) return;
+        if (live == 1) return true;
         boolean isMinority = node.health().has(NodeHealth.Kind.QUORUM_LOST); // where a wait for all never completes
         try {
-            join(isMinority ? write.replicatedTo(live, BOUND) : write.replicatedToAll(BOUND));
+            join(isMinority ? write.replicatedTo(live, ATTEMPT_TIMEOUT) : write.replicatedToAll(ATTEMPT_TIMEOUT));
+            return true;
         } catch (ClusterTimeoutException e) {
             LOG.debug("a session is not on all members yet: {}", e.getMessage());
+            return false;
         } catch (RejectedException e) {
             if (node.liveMembers() >= live) throw e;
-            awaitLiveMembers(write);
+            return reachesLiveMembers(write);
         }
     }
 

@@ -151,6 +151,23 @@ class SessionRepositoryTest {
         }
     }
 
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void anInstanceThatPausesInALogoutAnswersOnlyOnceTheOthersHaveIt(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (Duration pause : List.of(ofMillis(2_900), ofSeconds(4), ofSeconds(20))) {
+            String id = shop.apply(0).logIn("ann");
+            Fault unsent = cluster.partition(0);
+            cluster.after(ofMillis(1), () -> cluster.pause(0));
+            cluster.after(pause, () -> {
+                unsent.heal();
+                cluster.resume(0);
+            });
+            shop.apply(0).sessions.deleteById(id);
+            assertThat(shop.apply(2).has(id)).as("after " + pause).isFalse();
+            cluster.runFor(ofMinutes(1));
+        }
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void aNewInstanceAnswersOnlyOnceItHasTheSessionsAndAnnouncesNoneOfThem(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
@@ -541,6 +558,19 @@ class SessionRepositoryTest {
         shop.apply(0).sessions.save(slow);
         cluster.runFor(ofMinutes(2));
         assertThat(shop.apply(1).has(id)).isTrue();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aClockThatIsAheadShortensSessionsByAsMuch(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        cluster.simulation().setWallOffset(cluster.host(1), 200_000);
+        cluster.runFor(ofSeconds(2));
+        String id = shop.apply(0).logIn("ann");
+        shop.apply(0).request(id, session -> session.setMaxInactiveInterval(ofSeconds(300)));
+        cluster.runFor(ofSeconds(95));
+        assertThat(shop.apply(2).has(id)).isTrue();
+        cluster.runFor(ofSeconds(10));
+        assertThat(shop.apply(2).has(id)).isFalse();
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
