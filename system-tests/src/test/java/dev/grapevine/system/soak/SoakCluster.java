@@ -239,6 +239,7 @@ final class SoakCluster implements AutoCloseable {
                     "--data-dir=" + disk(name).resolve(memberName(name)),
                     "--bind=" + bind,
                     "--join=" + seeds,
+                    "--max-separation=" + SoakSetup.MAX_SEPARATION.toSeconds() + "s",
                     "--http=" + address(name) + ":8500",
                     "--dns=" + address(name) + ":8600");
         // The workloads come from this build, so that all journals have the same facts.

@@ -96,6 +96,7 @@ public final class SoakMember {
                 .tls(TlsOptions.of(files))
                 .dataDirectory(directory.resolve(host + ".disk").resolve(name))
                 .topicBufferBytes(32 << 20)
+                .maxSeparation(SoakSetup.MAX_SEPARATION)
                 .tags(Map.of(Guarantees.TAG, Guarantees.TAG, "zone", "z" + pod.host() % 3))
                 .start(node -> member.complete(new SoakMember(writer.start(id, pod, node, time), time)));
         member.join().run(host, directory);

@@ -80,7 +80,7 @@ public final class SoakRun {
         History history = Replay.of(directory);
         judge(history, log);
         resources.addTraffic(history, loadStoppedAt);
-        resources.check(log, seconds > 2400); // the retention is ten minutes
+        resources.check(log, seconds > 2400); // the retention and maxSeparation are ten minutes
         log.print(log.violations() + " violations");
         System.exit(log.violations() == 0 ? 0 : 1);
     }

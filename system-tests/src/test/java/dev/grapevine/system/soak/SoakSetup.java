@@ -5,6 +5,7 @@ import dev.grapevine.testkit.guarantees.Guarantees;
 import dev.grapevine.testkit.history.Pod;
 import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Setup.Option;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,6 +16,12 @@ final class SoakSetup {
     static final int RATE = Integer.getInteger("grapevine.rate", 10);
 
     static final int AGENTS = 2;
+
+    /**
+     * Each expired key of the load is remembered for this long. With the default of four days, the heap would rightly grow for the whole
+     * run, and no node would ever forget anything.
+     */
+    static final Duration MAX_SEPARATION = Duration.ofMinutes(10);
 
     /** The first must know when its clock jumps, and the second has only an invariant about a short time. */
     private static final List<String> SIMULATED_ONLY = List.of("expiry", "tombstones");
