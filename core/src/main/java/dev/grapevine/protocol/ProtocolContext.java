@@ -42,6 +42,11 @@ public interface ProtocolContext {
         return isJoining();
     }
 
+    /** Returns whether nothing has arrived for three probe intervals, and probes have failed meanwhile. No input announces it. */
+    default boolean isIsolated() {
+        return false;
+    }
+
     /** Returns the names of the missing peers for whose sake it {@link #hasStartedInMinority}, sorted. */
     default List<String> awaitedPeers() {
         return List.of();

@@ -625,6 +625,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public boolean isIsolated() {
+            return membership.isIsolated();
+        }
+
+        @Override
         public boolean hasStartedInMinority() {
             return membership.hasStartedInMinority();
         }

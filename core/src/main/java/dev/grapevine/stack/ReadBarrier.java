@@ -32,7 +32,7 @@ public final class ReadBarrier {
         CONTACT,
         /** The state of all members that respond, who must be a majority. */
         MAJORITY_STATE,
-        /** The state of all members that respond, however few they are. */
+        /** The state of all members that respond. That may be none only if the failure detector has found this node isolated. */
         REACHABLE_STATE
     }
 
@@ -113,9 +113,11 @@ public final class ReadBarrier {
         boolean hasContact = peers.size() + 1 - silent.size() >= minLive && !context.hasStartedInMinority();
         boolean comparesState = goal != Goal.CONTACT; // the hashes and versions grow with the cluster
         if (comparesState && obstacle.isEmpty()) caughtUpNanos = Math.min(startNanos, nowNanos);
-        boolean hasReachableState = missing.isEmpty()
-                && (runningNanos - startRunningNanos >= SILENCE_NANOS
-                        || silent.stream().noneMatch(Member::isLive));
+        // If nobody responds, the responses may be queued behind this node's own backlog.
+        boolean trustsSilence =
+                runningNanos - startRunningNanos >= SILENCE_NANOS && (!responded.isEmpty() || context.isIsolated());
+        boolean hasReachableState =
+                missing.isEmpty() && (trustsSilence || silent.stream().noneMatch(Member::isLive));
         boolean isReached = switch (goal) {
             case CONTACT -> hasContact;
             case MAJORITY_STATE -> obstacle.isEmpty();

@@ -148,6 +148,10 @@ final class LocalHealth {
         context.publish(new MembershipEvent.Isolated(silentNanos, context.table.size() - 1, failedProbes));
     }
 
+    boolean isIsolated() {
+        return isolated;
+    }
+
     // ---- Lifeguard's local health score: 0 is healthy ----
 
     int score() {

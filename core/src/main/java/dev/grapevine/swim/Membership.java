@@ -339,6 +339,11 @@ public final class Membership {
                 && (seeds.hasSilentSeed() || seeds.provided.listsUnreachablePeer());
     }
 
+    /** Returns whether no packet has arrived since the last {@link MembershipEvent.Isolated}. */
+    public boolean isIsolated() {
+        return context.health.isIsolated();
+    }
+
     /** Returns whether this node has yet to meet a majority of its seeds, or of the peers that it had before a restart. */
     public boolean hasStartedInMinority() {
         return seeds.hasStartedInMinority();

@@ -80,7 +80,7 @@ public interface ExtensionHost {
      */
     CompletableFuture<Void> readBarrier(Duration timeout);
 
-    /** Like {@link #readBarrier}, but the members that respond within a second need not be a majority. */
+    /** Like {@link #readBarrier}, but the members that respond within a second need not be a majority. One must respond, unless the node is isolated. */
     CompletableFuture<Void> catchUp(Duration timeout);
 
     /** Completes when a majority has responded, not counting members that have failed one by one, or fails with a {@code ClusterTimeoutException}. */

@@ -22,24 +22,27 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets a read of the local replica see a write that has completed on another instance, by two rules. A writer waits until all
- * members have its write, or have been silent for {@link #BOUND}. A reader whose replica may be staler than that catches up first.
+ * members have its write, or one of them has had it for {@link #BOUND}. A reader holds a lease of that length, which the agreement
+ * of any peer renews. Once the lease has lapsed, the reader must catch up with all members, since one peer may be as stale as it is.
  *
- * <p>A reader that reaches no majority goes on with what it has: it cannot tell a partition from a crash of the others. Thread-safe.
+ * <p>Neither goes on alone because of a timeout, since a busy node hears responses late. They do so only when the failure detector has
+ * found this node isolated. Thread-safe.
  */
 final class BoundedStaleness implements AutoCloseable {
     /** A choice: more than the staleness of a busy member, so that a read seldom waits. */
     static final Duration BOUND = Duration.ofSeconds(3);
 
     private static final Logger LOG = LoggerFactory.getLogger(BoundedStaleness.class);
-    private static final int ATTEMPTS_PER_BOUND = 3;
-    private static final Duration ATTEMPT_TIMEOUT = BOUND.dividedBy(ATTEMPTS_PER_BOUND);
-    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TICK = Duration.ofMillis(250);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration FAIL_FAST_TIMEOUT = Duration.ofSeconds(1);
 
     private final Grapevine node;
     private final ExtensionHost host;
     private final AtomicLong readableUntilNanos = new AtomicLong(Long.MIN_VALUE);
     private volatile long failFastUntilNanos = Long.MIN_VALUE;
 
+    private final Subscription renewals;
     private final Subscription failures;
     private List<Member> lastMembers;
     private long lastFailureNanos = Long.MIN_VALUE / 2;
@@ -49,18 +52,41 @@ final class BoundedStaleness implements AutoCloseable {
         host = ExtensionHost.of(node);
         lastMembers = node.members();
         failures = node.onMember(change -> lastFailureNanos());
+        renewals = node.every(TICK, this::renew);
     }
 
-    /** Blocks until every instance that serves a read has this write, and all earlier ones of this node. */
+    /**
+     * Blocks until every instance that serves a read has this write, and all earlier ones of this node.
+     *
+     * @throws ClusterTimeoutException if no other member gets it, although this node is not isolated
+     */
     void awaitVisible(WriteResult write) {
-        long startNanos = host.driver().nowNanos();
-        // In attempts, so that a pause of this process uses up only one.
-        for (int attempt = 0; attempt < ATTEMPTS_PER_BOUND; attempt++) if (reachesLiveMembers(write)) break;
+        long sinceNanos = nowNanos();
+        if (!reachesLiveMembers(write, TICK) && reachesOnePeer(write)) {
+            sinceNanos = nowNanos();
+            reachesLiveMembers(write, BOUND);
+        }
         // A member is declared failed sooner than the bound, and may yet resume within it.
-        long restNanos = Math.min(startNanos, lastFailureNanos())
-                + BOUND.toNanos()
-                - host.driver().nowNanos();
+        long restNanos = Math.min(sinceNanos, lastFailureNanos()) + BOUND.toNanos() - nowNanos();
         if (restNanos > 0) join(host.driver().delay(restNanos));
+    }
+
+    /** Returns false if this node is isolated. The timeout is counted in attempts, so that a pause uses up only one. */
+    private boolean reachesOnePeer(WriteResult write) {
+        long startNanos = nowNanos();
+        for (int attempt = 1; node.liveMembers() > 1; attempt++) {
+            try {
+                join(write.replicatedTo(2, TICK));
+                return true;
+            } catch (ClusterTimeoutException e) {
+                // Isolation takes less than the bound if the probe interval is short.
+                if (nowNanos() - startNanos >= BOUND.toNanos() && node.health().has(NodeHealth.Kind.ISOLATED)) break;
+                if (attempt == TIMEOUT.dividedBy(TICK)) throw e;
+            } catch (RejectedException e) {
+                if (node.liveMembers() > 1) throw e;
+            }
+        }
+        return false;
     }
 
     /** Compares the members itself, since the listener may hear of a failure later than a wait for that member ends. */
@@ -68,8 +94,7 @@ final class BoundedStaleness implements AutoCloseable {
         List<Member> members = node.members();
         if (members.equals(lastMembers)) return lastFailureNanos;
         Set<String> known = failed(lastMembers);
-        if (!known.containsAll(failed(members)))
-            lastFailureNanos = host.driver().nowNanos();
+        if (!known.containsAll(failed(members))) lastFailureNanos = nowNanos();
         lastMembers = members;
         return lastFailureNanos;
     }
@@ -81,80 +106,82 @@ final class BoundedStaleness implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    private boolean reachesLiveMembers(WriteResult write) {
+    private boolean reachesLiveMembers(WriteResult write, Duration timeout) {
         int live = node.liveMembers();
         if (live == 1) return true;
         boolean isMinority = node.health().has(NodeHealth.Kind.QUORUM_LOST); // where a wait for all never completes
         try {
-            join(isMinority ? write.replicatedTo(live, ATTEMPT_TIMEOUT) : write.replicatedToAll(ATTEMPT_TIMEOUT));
+            join(isMinority ? write.replicatedTo(live, timeout) : write.replicatedToAll(timeout));
             return true;
         } catch (ClusterTimeoutException e) {
             LOG.debug("a session is not on all members yet: {}", e.getMessage());
             return false;
         } catch (RejectedException e) {
             if (node.liveMembers() >= live) throw e;
-            return reachesLiveMembers(write);
+            return reachesLiveMembers(write, timeout);
         }
     }
 
     /**
-     * Blocks until the local replica may be read, which is nearly always at once. A call that follows a timeout makes only
-     * one attempt, as behind a circuit breaker: Spring's filters repeat a failed lookup, and each request holds a thread.
+     * Blocks until the local replica may be read, which is nearly always at once. A call that follows a timeout waits only
+     * briefly, as behind a circuit breaker: Spring's filters repeat a failed lookup, and each request holds a thread.
      *
-     * @throws ClusterTimeoutException if this node lacks writes, and does not get them
+     * @throws ClusterTimeoutException if this node may lack writes, and does not get them
      */
     void awaitReadable() {
-        long nowNanos = host.driver().nowNanos();
+        long nowNanos = nowNanos();
         if (nowNanos < readableUntilNanos.get()) return;
         try {
-            refresh(nowNanos, nowNanos < failFastUntilNanos ? ATTEMPT_TIMEOUT : CATCH_UP_TIMEOUT);
+            catchUp(nowNanos < failFastUntilNanos ? FAIL_FAST_TIMEOUT : TIMEOUT);
         } catch (ClusterTimeoutException e) {
-            failFastUntilNanos = host.driver().nowNanos() + CATCH_UP_TIMEOUT.toNanos();
+            failFastUntilNanos = nowNanos() + TIMEOUT.toNanos();
             throw e;
         }
     }
 
-    private void refresh(long nowNanos, Duration timeout) {
+    /** Blocks until this node has what the members that it reaches had at this call. */
+    void catchUp() {
+        catchUp(TIMEOUT);
+    }
+
+    private void catchUp(Duration timeout) {
         if (!host.hasSynced()) join(node.initialSync(timeout));
-        extend(nowNanos - node.health().staleness().toNanos());
-        if (nowNanos < readableUntilNanos.get() || node.liveMembers() == 1) return;
-        extend(catchUp(timeout) ? nowNanos : host.driver().nowNanos());
+        long startNanos = nowNanos();
+        join(host.catchUp(timeout));
+        extend(startNanos);
+    }
+
+    private void renew() {
+        long nowNanos = nowNanos();
+        if (nowNanos < readableUntilNanos.get())
+            extend(nowNanos - node.health().staleness().toNanos());
     }
 
     private void extend(long currentAsOfNanos) {
         readableUntilNanos.accumulateAndGet(currentAsOfNanos + BOUND.toNanos(), Math::max);
     }
 
-    /** Blocks until this node has what the others had at this call, and returns true; or returns false if it reaches no majority. */
-    boolean catchUp() {
-        return catchUp(CATCH_UP_TIMEOUT);
-    }
-
-    private boolean catchUp(Duration timeout) {
-        for (int attempt = 1; reachesMajority(); attempt++) { // no deadline, which a pause would use up
-            // Members that failed long ago can deny a read barrier its majority. Then the live ones must do.
-            boolean hasQuorum = !node.health().has(NodeHealth.Kind.QUORUM_LOST);
-            try {
-                join(hasQuorum ? host.readBarrier(ATTEMPT_TIMEOUT) : node.initialSync(ATTEMPT_TIMEOUT));
-                return true;
-            } catch (ClusterTimeoutException e) {
-                if (attempt == timeout.dividedBy(ATTEMPT_TIMEOUT)) throw e;
-            }
-        }
-        return false;
-    }
-
-    private boolean reachesMajority() {
+    /** Returns whether this node has got, within a few seconds, what a majority had at this call. */
+    boolean catchUpWithMajority() {
+        // Members that failed long ago can deny a read barrier its majority. Then the live ones must do.
+        boolean hasQuorum = !node.health().has(NodeHealth.Kind.QUORUM_LOST);
         try {
-            join(host.contactMajority(ATTEMPT_TIMEOUT));
+            join(host.contactMajority(BOUND));
+            join(hasQuorum ? host.readBarrier(BOUND) : node.initialSync(BOUND));
             return true;
         } catch (ClusterTimeoutException e) {
+            LOG.debug("this node has not caught up with a majority: {}", e.getMessage());
             return false;
         }
     }
 
+    private long nowNanos() {
+        return host.driver().nowNanos();
+    }
+
     @Override
     public void close() {
+        renewals.close();
         failures.close();
     }
 

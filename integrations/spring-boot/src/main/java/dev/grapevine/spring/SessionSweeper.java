@@ -147,7 +147,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
         List<String> keys = List.copyOf(idle);
         Set<String> withData = hasSweptAll ? Set.of() : store.idsWithData();
         try {
-            if (!staleness.catchUp()) return;
+            if (!staleness.catchUpWithMajority()) return;
             keys.forEach(this::sweep);
             for (String id : withData) if (store.keyOf(id) == null) await(store.removeId(id)); // its instance crashed
             hasSweptAll = true;

@@ -151,6 +151,92 @@ class SessionRepositoryTest {
         }
     }
 
+    @GrapevineTest(nodes = 5, seeds = 2)
+    void anInstanceThatResumesWaitsForResponsesThatQueueBehindItsBacklog(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (Duration backlog : List.of(ofMillis(1_500), ofSeconds(4), ofSeconds(10))) {
+            String id = shop.apply(0).logIn("ann");
+            Fault full = cluster.partition(4);
+            cluster.pause(4);
+            cluster.runFor(ofSeconds(30));
+            shop.apply(0).sessions.deleteById(id);
+            cluster.after(backlog, full::heal);
+            cluster.resume(4);
+            assertThat(shop.apply(4).has(id)).as("behind " + backlog).isFalse();
+            cluster.runFor(ofMinutes(10));
+        }
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 2)
+    void aLogoutOnAnInstanceWithABacklogEndsOnlyOnceTheOthersHaveIt(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (Duration backlog : List.of(ofMillis(2_500), ofSeconds(4), ofSeconds(10))) {
+            String id = shop.apply(4).logIn("ann");
+            Fault full = cluster.partition(4);
+            cluster.after(ofMillis(1), () -> cluster.pause(4));
+            cluster.after(ofSeconds(30), () -> cluster.resume(4));
+            cluster.after(backlog.plusSeconds(30), full::heal);
+            shop.apply(4).sessions.deleteById(id);
+            assertThat(shop.apply(0).has(id)).as("behind " + backlog).isFalse();
+            cluster.runFor(ofMinutes(10));
+        }
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 3)
+    void instancesThatResumeTogetherDoNotVouchForEachOther(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (Duration delay : List.of(ZERO, ofMillis(10), ofMillis(100), ofMillis(300), ofMillis(500))) {
+            String id = shop.apply(0).logIn("ann");
+            Fault full = cluster.partition(3, 4); // two pods of one machine
+            cluster.pause(3);
+            cluster.pause(4);
+            cluster.runFor(ofSeconds(30));
+            shop.apply(0).sessions.deleteById(id);
+            cluster.after(ofMillis(700), full::heal); // the twin is nearer than the others
+            cluster.resume(3);
+            cluster.resume(4);
+            cluster.runFor(delay);
+            assertThat(shop.apply(4).has(id)).as("after " + delay).isFalse();
+            cluster.runFor(ofMinutes(10));
+        }
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void anInstanceInQuarantineServesNoStaleSession(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (int pauses = 0; !cluster.node(2).health().has(NodeHealth.Kind.ISOLATED); pauses++) {
+            assertThat(pauses).as("pauses before the quarantine").isLessThan(10);
+            cluster.pause(2);
+            cluster.runFor(ofSeconds(25));
+            cluster.resume(2);
+            cluster.runFor(ofSeconds(5));
+        }
+        String id = shop.apply(0).logIn("ann");
+        assertThat(shop.apply(2).has(id)).as("a login on another").isTrue();
+        shop.apply(2).sessions.deleteById(id);
+        assertThat(shop.apply(0).has(id)).as("its own logout").isFalse();
+    }
+
+    @GrapevineTest(nodes = 20, seeds = 2)
+    void aSmallSideOfAPartitionGoesOnLongBeforeItHasDeclaredTheOthersFailed(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        for (int[] side : List.of(new int[] {1}, new int[] {2, 3})) {
+            Fault cut = cluster.partition(side);
+            List<Duration> waits = new ArrayList<>();
+            for (int i = 0; i < 40; i++) {
+                Duration start = cluster.now();
+                assertThat(shop.apply(side[0]).has(id)).isTrue();
+                waits.add(cluster.now().minus(start));
+                cluster.runFor(ofMillis(500));
+            }
+            waits.sort(Collections.reverseOrder());
+            assertThat(waits.get(0)).as("two failed probes").isLessThan(ofSeconds(10));
+            assertThat(waits.get(1)).isLessThan(ofMillis(1_100));
+            heal(cluster, cut);
+        }
+    }
+
     @GrapevineTest(nodes = 3, seeds = 2)
     void anInstanceThatPausesInALogoutAnswersOnlyOnceTheOthersHaveIt(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
@@ -258,6 +344,7 @@ class SessionRepositoryTest {
         IntFunction<Shop> shop = deploy(cluster);
         String id = shop.apply(0)
                 .request(shop.apply(0).logIn("ann"), session -> session.setMaxInactiveInterval(ofSeconds(-1)));
+        assertThat(shop.apply(1).has(id)).isTrue(); // only an instance's first read waits
         cluster.runFor(ofSeconds(2));
         cluster.after(0, ZERO, () -> shop.apply(0).sessions.deleteById(id));
         cluster.after(1, ZERO, () -> shop.apply(1).request(id, session -> session.setAttribute("cart", "tea")));
@@ -364,6 +451,7 @@ class SessionRepositoryTest {
         IntFunction<Shop> shop = deploy(cluster);
         String id = shop.apply(0).logIn("ann");
         shop.apply(0).request(id, session -> session.setAttribute("report", new byte[100_000]));
+        assertThat(shop.apply(1).has(id)).isTrue(); // only an instance's first read waits
         cluster.runFor(ofSeconds(10));
         assertThat(cluster.node(1).state().status().usedBytes())
                 .as("about 2 KiB beside the attributes")

@@ -69,8 +69,7 @@ public final class MachineHealth {
     private final long laggingAfterNanos;
     private final Supplier<@Nullable String> unresolvedName;
 
-    private boolean isSilent; // these three are used only on the event loop
-    private boolean havePathsChanged;
+    private boolean havePathsChanged; // these two are used only on the event loop
     private long quorumVersion;
     private volatile Supplier<String> providerProblems = () -> "";
     private volatile String refusal = ""; // the last on a connection that this node opened, since it last gained a peer
@@ -101,8 +100,6 @@ public final class MachineHealth {
 
     public void onEvent(Event event) {
         switch (event) {
-            case MembershipEvent.Isolated isolated -> isSilent = true;
-            case MembershipEvent.Rejoined rejoined -> isSilent = false;
             case MembershipEvent.MemberChanged change -> {
                 havePathsChanged |= !blockedPaths.isEmpty() || !refusals.isEmpty();
                 if (change.member().status() == Status.ALIVE) refusal = "";
@@ -208,7 +205,7 @@ public final class MachineHealth {
         String waitReason = machine.lacksInSyncPeer() ? membership.coldStartWaitReason() : "";
         if (!waitReason.isEmpty()) return HealthReasons.noColdStart(waitReason);
         if (membership.isQuarantined()) return HealthReasons.QUARANTINED;
-        if (membership.liveMembers() > 1) return isSilent ? HealthReasons.ISOLATED : null;
+        if (membership.liveMembers() > 1) return membership.isIsolated() ? HealthReasons.ISOLATED : null;
         if (membership.isJoining()) return HealthReasons.NOT_JOINED;
         if (staleness.hasLostAllPeers()) return HealthReasons.ISOLATED;
         return membership.isCutOffFromSeeds() ? HealthReasons.CUT_OFF_FROM_SEEDS : null;
