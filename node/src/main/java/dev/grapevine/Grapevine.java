@@ -653,6 +653,10 @@ public interface Grapevine extends AutoCloseable {
         /**
          * Like {@link #start()}, with a callback for registering listeners and handlers.
          *
+         * <p>Peers can know the node while the callback runs, above all after a restart. No request fails with {@code
+         * NO_HANDLER} meanwhile: it waits for its handler, within its timeout. A handler can be called as soon as it is
+         * registered. If the callback throws, the node stops as in a crash.
+         *
          * @param setup called with the node before any event is delivered, so the listeners it adds miss nothing
          */
         Grapevine start(Consumer<? super Grapevine> setup);

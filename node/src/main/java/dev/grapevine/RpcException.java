@@ -10,13 +10,13 @@ public final class RpcException extends GrapevineException {
 
     /** Why a request failed. */
     public enum Reason {
-        /** The member has no handler with that name. */
+        /** The member has no handler with that name, and its setup callback has returned. */
         NO_HANDLER("has no such handler"),
         /** The handler failed, its response is too large, or too many are queued for this sender; see the message. */
         FAILED("failed to handle the request"),
         /** The handler is overloaded: the request would wait too long, or too many from this node are queued. */
         BUSY("is busy"),
-        /** The member does not own the key, or the key has no owner. */
+        /** The member does not own the key or is still in its setup callback without a handler, or the key has no owner. */
         NOT_OWNER("does not own the key"),
         /** The member left or failed. It may have handled the request. */
         MEMBER_GONE("left or failed"),

@@ -54,6 +54,39 @@ class RpcIT {
         }
     }
 
+    /** The probes for the old process reach the new one, so the caller knows it before its setup has ended. */
+    @Test
+    void aRequestToARestartedNodeWaitsForTheHandlerThatItsSetupRegisters() {
+        Duration timeout = Duration.ofSeconds(30);
+        try (Grapevine a = Grapevine.start("a")) {
+            Grapevine.Builder builder = Grapevine.builder("b").seeds(a.address().toString());
+            try (Grapevine first = builder.start()) {
+                a.awaitMembers(2, timeout);
+                builder.bind(first.address().toString());
+                first.kill();
+            }
+            long generation = a.member("b").orElseThrow().generation();
+            List<CompletableFuture<Response<String>>> responses = new ArrayList<>();
+
+            try (Grapevine second = builder.start(b -> {
+                b.rpc().method("early", Codec.STRING, Codec.STRING).onRequest(request -> request.respond(""));
+                a.awaitMembers(
+                        members -> members.stream()
+                                .anyMatch(member -> member.name().equals("b") && member.generation() > generation),
+                        timeout);
+                responses.add(a.rpc().method("late", Codec.STRING, Codec.STRING).request("b", "", timeout));
+                // Requests arrive in order, so after this response the first one is there too.
+                a.rpc()
+                        .method("early", Codec.STRING, Codec.STRING)
+                        .request("b", "", timeout)
+                        .join();
+                b.rpc().method("late", Codec.STRING, Codec.STRING).onRequest(request -> request.respond("served"));
+            })) {
+                assertThat(responses.getFirst().join()).isEqualTo(new Response<>(second.name(), "served"));
+            }
+        }
+    }
+
     @Test
     void aHandlerMaySendRequestsItself() {
         try (Grapevine a = Grapevine.start("a");

@@ -33,9 +33,6 @@ public sealed interface RpcCommand extends Command {
         }
     }
 
-    /** Registers or unregisters a handler. Requests for unknown handlers fail with {@link RpcStatus#NO_HANDLER}. */
-    record SetHandler(String handler, boolean registered) implements RpcCommand {}
-
     /**
      * Responds to a {@link RequestReceived}, at most once. Rejected after the deadline.
      *

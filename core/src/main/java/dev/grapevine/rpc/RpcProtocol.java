@@ -22,17 +22,16 @@ import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.rpc.RpcChannel.TimerTask;
 import dev.grapevine.rpc.RpcMessage.Body;
 import dev.grapevine.wire.Wire;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Request-response RPC between members. Requests between two members are delivered at most once and in order, and each
  * ends with exactly one {@link RpcStatus}. A request is never delivered to a process that started after it was sent.
- * Whoever queues the {@link RequestReceived} events must bound them, and respond to those that exceed the bound. A node that
+ * Every request is published as a {@link RequestReceived}, since only the application's side knows its handlers. Whoever
+ * queues these events must bound them, and respond to those that exceed the bound or have no handler. A node that
  * leaves still answers what is under way: see {@link LeavingPeers}.
  */
 public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
@@ -62,7 +61,6 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private final Map<String, RpcChannel> channels = new LinkedHashMap<>();
     private final Map<Long, OutgoingRequest> outgoing = new LinkedHashMap<>();
 
-    private final Set<String> handlers = new HashSet<>(); // only looked up, never iterated
     private final FairShare<String> queuedBytes = new FairShare<>();
 
     private final long capacityBytes; // for queued requests
@@ -95,12 +93,6 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                     long id,
                     RpcCommand.Respond(RequestReceived request, RpcStatus status, byte[] payload)) -> {
                 respond(request, status, payload, context, effects);
-                effects.add(new Effect.Complete<>(id));
-            }
-            case Input.CommandReceived(long id, RpcCommand.SetHandler(String handler, boolean registered)) -> {
-                checkHandler(handler);
-                if (registered) handlers.add(handler);
-                else handlers.remove(handler);
                 effects.add(new Effect.Complete<>(id));
             }
             case Input.Received(Address from, RpcMessage message) -> onMessage(from, message, context, effects);
@@ -267,18 +259,6 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             List<Effect<RpcMessage>> effects) {
 
         long deadlineNanos = context.nowNanos() + request.timeoutMillis() * 1_000_000L;
-        if (!handlers.contains(request.handler()) && !request.handler().equals(MANAGEMENT_HANDLER)) {
-            if (channel == null) complete(request.id(), RpcStatus.NO_HANDLER, NO_BYTES, effects);
-            else if (hasRoom(channel, 0, 4 * capacityBytes)) // otherwise the caller does not read responses
-            enqueue(
-                        channel,
-                        new Body.Response(request.id(), RpcStatus.NO_HANDLER, NO_BYTES),
-                        0,
-                        deadlineNanos,
-                        context,
-                        effects);
-            return;
-        }
         if (channel != null) {
             channel.unanswered.put(request.id(), deadlineNanos);
             sweepSoon(context);
@@ -319,6 +299,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         RpcChannel channel = channels.get(request.sender());
         if (channel == null || channel.peerSession.compareTo(session) != 0) return; // the caller is gone
         channel.unanswered.remove(request.id());
+        // Without this room, the caller does not read responses.
+        if (status == RpcStatus.NO_HANDLER && !hasRoom(channel, 0, 4 * capacityBytes)) return;
         // Twice the limit, so that queued requests leave room for responses.
         Body.Response body = new Body.Response(request.id(), status, payload);
         if (payload.length > 0 && !hasRoom(channel, payload.length, 2 * capacityBytes)) {

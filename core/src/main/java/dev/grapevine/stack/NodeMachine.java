@@ -259,7 +259,6 @@ public final class NodeMachine implements Machine {
                 || command instanceof TopicCommand.Subscribe
                 || command instanceof TopicCommand.Pause
                 || command instanceof TopicCommand.Resume
-                || command instanceof RpcCommand.SetHandler
                 || command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.ProvideSeeds
                 || command instanceof MemberCommand.Leave

@@ -35,13 +35,8 @@ class RpcProtocolTest {
                     net.submit(node, new RpcCommand.Respond(request, RpcStatus.OK, request.payload()));
             }
         });
-        addNodes(net, 2);
+        net.add(2);
         net.run(SECOND);
-    }
-
-    private static void addNodes(ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net, int nodes) {
-        net.add(nodes);
-        for (int i = 0; i < nodes; i++) net.submit(i, new RpcCommand.SetHandler("echo", true));
     }
 
     private static RpcCommand request(int member, String text) {
@@ -134,7 +129,7 @@ class RpcProtocolTest {
 
     @Test
     void aRetransmittedRequestKeepsItsDeadline() {
-        addNodes(net, 2);
+        net.add(2);
         net.run(SECOND);
         net.network().loss(1);
         net.submit(0, request(1, "hello"));
@@ -152,16 +147,19 @@ class RpcProtocolTest {
 
     @Test
     void aRequestForAnUnknownHandlerFails() {
-        startEchoNodes();
-        net.submit(1, new RpcCommand.SetHandler("echo", false));
+        net.add(2);
+        net.run(SECOND);
         var reply = net.submit(0, request(1, "hello"));
+        net.run(SECOND);
+        RequestReceived request = (RequestReceived) net.events().getLast().event();
+        net.submit(1, new RpcCommand.Respond(request, RpcStatus.NO_HANDLER, new byte[0]));
         net.run(SECOND);
         assertThat(describe(reply)).isEqualTo("NO_HANDLER ");
     }
 
     @Test
     void aRequestTimesOutAndItsLateResponseIsRejected() {
-        addNodes(net, 2);
+        net.add(2);
         net.run(SECOND);
         var reply = net.submit(0, request(1, "hello"));
         net.run(6 * SECOND);
@@ -174,7 +172,7 @@ class RpcProtocolTest {
 
     @Test
     void aRestartFailsTheRequestsToTheOldProcess() {
-        addNodes(net, 2);
+        net.add(2);
         net.run(SECOND);
         var reply = net.submit(0, request(1, "hello"));
         net.run(SECOND);
@@ -185,7 +183,7 @@ class RpcProtocolTest {
 
     @Test
     void anInvalidRequestIsRejectedWithTheReason() {
-        addNodes(net, 2);
+        net.add(2);
         net.run(SECOND);
         assertThat(net.submit(0, request(7, "hello")).rejection()).isEqualTo("unknown member: n7");
         assertThat(net.submit(0, new RpcCommand.Request("n1", "", "", new byte[0], 1))
@@ -227,7 +225,7 @@ class RpcProtocolTest {
 
     @Test
     void theResponseQueueOfAStalledCallerIsBounded() {
-        addNodes(net, 2);
+        net.add(2);
         net.run(SECOND);
         List<ProtocolNet.Reply> replies = new ArrayList<>();
         for (int i = 0; i < 10; i++) replies.add(net.submit(0, request(1, "")));
@@ -283,7 +281,7 @@ class RpcProtocolTest {
             }
         });
         int nodes = 2 + random.nextInt(4);
-        addNodes(net, nodes);
+        net.add(nodes);
         net.detectionDelay(random.nextLong(2 * SECOND));
         net.network().loss(random.nextInt(3) * 0.1);
         net.network().duplicates(random.nextInt(2) * 0.1);
@@ -293,10 +291,7 @@ class RpcProtocolTest {
             int from = random.nextInt(nodes);
             int to = random.nextInt(nodes);
             switch (random.nextInt(40)) {
-                case 0 -> {
-                    net.restart(from);
-                    net.submit(from, new RpcCommand.SetHandler("echo", true));
-                }
+                case 0 -> net.restart(from);
                 case 1 -> net.partition(0, random.nextInt(2), 0, 1);
                 case 2, 3 -> net.heal();
                 case 4, 5, 6 -> net.breakStream(from, to);

@@ -12,7 +12,9 @@ import dev.grapevine.internal.OpenRing;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryMessage;
 import dev.grapevine.query.QueryReceived;
+import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.rumor.RumorMessage;
@@ -169,6 +171,8 @@ class ExtremeValuesTest {
                 case TopicEvent.Delivered message ->
                     received(node, "topic", message.messages().bytes());
                 case QueryReceived query -> received(node, "query", query.payload());
+                case RequestReceived request ->
+                    command(node, new RpcCommand.Respond(request, RpcStatus.NO_HANDLER, new byte[0]));
                 default -> {}
             }
         }

@@ -9,7 +9,6 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.PeerIdentity;
 import dev.grapevine.protocol.Subtree;
 import dev.grapevine.rpc.RequestReceived;
-import dev.grapevine.rpc.RpcCommand;
 import dev.grapevine.rpc.RpcMessage;
 import dev.grapevine.rpc.Session;
 import dev.grapevine.swim.Members;
@@ -40,7 +39,6 @@ class TlsIdentityTest {
     private final List<RequestReceived> requests = new ArrayList<>();
 
     TlsIdentityTest() {
-        handle(new Input.CommandReceived(1, new RpcCommand.SetHandler("echo", true)));
         connectAs("b");
     }
 

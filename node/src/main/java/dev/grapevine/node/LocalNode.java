@@ -326,12 +326,13 @@ final class LocalNode implements Grapevine {
         return hasLoadedMaps() && readiness.isReady(faults);
     }
 
-    /** Joins the seeds last, so that the application can register its handlers before peers know the node. */
+    /** Peers may reach the node during the setup, so events wait for its end and requests for their handlers. */
     void start(NodeConfig config, @Nullable EventLogger logger, Consumer<? super Grapevine> setup) {
         if (logger != null) logger.explainAlone(discovery::problems);
         discovery.expect(config.seeds());
         readiness.start(health, driver.executor());
         setup.accept(this);
+        rpc.onSetupEnded();
         listeners.open(driver);
         discovery.start();
         if (config.find(SettingTable.DATA_DIRECTORY).isPresent())

@@ -30,10 +30,8 @@ import dev.grapevine.runtime.Spans;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -53,7 +51,7 @@ public final class LocalRpc implements Rpc {
     private final DecodingFailures failures;
     private final OwnerRequests ownerRequests;
     private final LongAdder shed = new LongAdder();
-    private final Map<String, RpcHandler> handlers = new ConcurrentHashMap<>();
+    private final HandlerRegistry handlers;
     private final RequestBudget outgoing;
     private final RequestBudget incoming;
 
@@ -77,6 +75,7 @@ public final class LocalRpc implements Rpc {
         this.meters = meters;
         this.spans = spans;
         this.failures = failures;
+        handlers = new HandlerRegistry(driver, incoming, shed);
         ownerRequests = new OwnerRequests(driver, this, rings, members::snapshot, operations);
         meters.add(this::addMetrics);
     }
@@ -182,24 +181,17 @@ public final class LocalRpc implements Rpc {
         RpcHandler handler = new RpcHandler(driver, rings, meters, shed, incoming, limit, consumer);
         Waits.throwIfClosed(driver, "register handler " + name);
         members.requireFull("requests");
-        if (handlers.putIfAbsent(name, handler) != null)
-            throw new RejectedException(RejectionReason.CONFLICT, "a handler named " + name + " is already registered");
-        driver.post(new RpcCommand.SetHandler(name, true));
-        driver.read(() -> name); // barrier: the handler is registered when this method returns
-        return () -> {
-            handler.close();
-            handlers.computeIfPresent(name, (key, current) -> {
-                if (!current.equals(handler)) return current;
-                driver.post(new RpcCommand.SetHandler(name, false)); // before another thread can take the name
-                return null;
-            });
-        };
+        driver.checkCaller();
+        return handlers.add(name, handler);
+    }
+
+    /** Notes that the setup callback has returned, so that a handler that is not registered is missing from now on. */
+    public void onSetupEnded() {
+        handlers.onSetupEnded();
     }
 
     /** Queues an incoming request. Called on the event loop. */
     public void onRequestReceived(RequestReceived received) {
-        RpcHandler handler = handlers.get(received.handler());
-        if (handler != null) handler.onRequestReceived(received);
-        else new IncomingCall(received, driver).reject(RpcStatus.NO_HANDLER);
+        handlers.onRequestReceived(received);
     }
 }

@@ -259,7 +259,6 @@ class TlsClusterTest {
     void requestsToAndFromADeniedMemberFailAtOnceWithTheReason(TransportMode transport, int denied) {
         mode = transport;
         cluster(3);
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         List<CommandResult> requests = new ArrayList<>(List.of(request(0, 60)));
         run(1);
         for (int i : List.of(1 - denied, 2))
@@ -285,7 +284,6 @@ class TlsClusterTest {
     void relayedRequestsHaveTheIdentityOfACallerThatWasOnceReachedDirectly(TransportMode transport) {
         mode = transport;
         cluster(3);
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         disconnect(0, 1);
         run(60);
 
@@ -338,7 +336,6 @@ class TlsClusterTest {
     void callersKeepTheirIdentityWhileRenewalsOverlapHandshakes() {
         cluster(3);
         handshakeMillis = 400;
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         for (int i = 0; i < 300; i++) {
             notAfterMillis--;
             if (i % 5 == 0) sim.command(host(i % 3), new TlsCommand.Reauthenticate(false));
@@ -375,7 +372,6 @@ class TlsClusterTest {
     void requestsWaitForASlowHandshakeOnlyOneAckTimeout(int firstBytes) {
         cluster(3);
         handshakeMillis = 2_000;
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         request(firstBytes);
         request(0);
 
@@ -389,7 +385,6 @@ class TlsClusterTest {
     void aRequestThatBypassesAHandshakeArrivesAlthoughUdpFails() {
         cluster(3);
         handshakeMillis = 1_000;
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         sim.network().partition(new Partition.Everywhere(), Partition.Scope.UDP);
         request(100_000, 30);
 
@@ -403,7 +398,6 @@ class TlsClusterTest {
     void aRequestThatBypassesAHandshakeEndsWithItsCallee(boolean restarts, RpcStatus status) {
         cluster(3);
         handshakeMillis = 2_000;
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         datagrams = 0;
         CommandResult request = request(1_000_000, 60);
         assertThat(sim.runUntil(() -> datagrams >= 20, Duration.ofSeconds(1))).isTrue();
@@ -412,7 +406,6 @@ class TlsClusterTest {
         sim.crash(host(1));
         if (restarts) {
             sim.restart(host(1));
-            sim.command(host(1), new RpcCommand.SetHandler("echo", true));
             join(host(1));
         }
         run(30);
@@ -425,7 +418,6 @@ class TlsClusterTest {
     void withoutKeysALargeRequestWaitsForTheHandshake() {
         cluster(2);
         handshakeMillis = 500;
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         for (Host host : sim.hosts()) sim.command(host, new TlsCommand.Reauthenticate(true));
         datagrams = 0;
         request(100_000);
@@ -440,7 +432,6 @@ class TlsClusterTest {
     void requestsStayInOrderAndReturnToTcpAfterASlowHandshake() {
         cluster(3);
         handshakeMillis = 1_000;
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         List<Integer> sizes = IntStream.range(20_000, 20_300).boxed().toList();
         for (int bytes : sizes) {
             if (bytes == 20_200) datagrams = 0;
@@ -482,7 +473,6 @@ class TlsClusterTest {
 
     /** Returns the last of them. */
     private RequestReceived sendRequestsThatArriveAtOnce(int seconds) {
-        sim.command(host(1), new RpcCommand.SetHandler("echo", true));
         for (int sent = 1; sent <= 10 * seconds; sent++) {
             request(0);
             sim.runFor(Duration.ofMillis(100));
