@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.LwwMap;
 import dev.grapevine.Query;
 import dev.grapevine.Response;
 import dev.grapevine.Ring;
@@ -40,6 +41,20 @@ class SlowSetupTest {
 
         assertThat(outcomes(cluster)).containsExactly("a", "b", "c", "d");
         assertThat(handled).containsExactly("a", "b", "c", "d");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void healthReportsAListenerThatIsAddedAfterMoreEventsThanAreKept(SimulatedCluster cluster) {
+        restart(cluster, node -> {
+            LwwMap<String> map = node.state().lwwMap("m", Codec.STRING);
+            map.onChange(change -> {});
+            for (int i = 0; i < 16_384; i++) map.put("k" + i, "").join();
+            node.onMember(change -> {});
+        });
+        cluster.runFor(ofSeconds(2));
+
+        assertThat(cluster.node(RESTARTING).health().reasons())
+                .anyMatch(reason -> reason.message().contains("MemberChanged may have missed events"));
     }
 
     /** Nobody probes a node that has left, but it contacts the peers in its data directory at once. */

@@ -179,6 +179,12 @@ public final class ListenerRegistry implements NodeHealth.Check {
     private synchronized Subscription add(Subscriber subscriber) {
         subscribers.add(subscriber);
         for (Event event : List.copyOf(startupEvents)) offer(subscriber, event);
+        if (startupEvents.size() == MAX_STARTUP_EVENTS)
+            drops.add(new Reason(
+                    Kind.LISTENER_STALLED,
+                    List.of(subscriber.description()),
+                    "a listener for " + subscriber.description() + " may have missed events, since "
+                            + MAX_STARTUP_EVENTS + " came before it: add it before the setup callback waits"));
         if (driver != null) subscriber.queue().open(driver.listenerExecutor());
         return () -> {
             subscribers.remove(subscriber);
