@@ -28,13 +28,15 @@ final class Checkpoints {
     private final NavigableMap<Long, Checkpoint> passed = new TreeMap<>(); // by id, as is the next
     private final NavigableMap<Long, Checkpoint> awaited = new TreeMap<>();
     private final NavigableSet<Long> inherited = new TreeSet<>();
+    private final DeleteIndex deletes; // of all entries
     private volatile Horizon horizon = Horizon.NONE;
     private long newestDelete; // at least that of any remembered one
     private int retiredOrigins;
     private long passedCount;
 
-    Checkpoints(OriginLogRegistry logs) {
+    Checkpoints(OriginLogRegistry logs, long hashSecret) {
         this.logs = logs;
+        deletes = new DeleteIndex(hashSecret);
     }
 
     /** Thread-safe. */
@@ -133,11 +135,7 @@ final class Checkpoints {
     /** Returns the timestamp of the key's last remembered delete if that is at least this one; otherwise 0. */
     long deletedSince(StateKey key, long timestamp) {
         if (timestamp > newestDelete) return 0;
-        long hash = key.hash();
-        long last = 0;
-        for (Checkpoint checkpoint : entries.values())
-            if (checkpoint.deletes().newest() >= timestamp)
-                last = Math.max(last, checkpoint.deletes().timestampOf(hash));
+        long last = deletes.timestampOf(key.hash());
         return last >= timestamp ? last : 0;
     }
 
@@ -147,24 +145,22 @@ final class Checkpoints {
         return entries.get(key);
     }
 
-    /** Returns whether a checkpoint that came before a delete lists it. Clocks may be wrong, so they do not tell which to search. */
+    /** Returns whether a checkpoint that came before a delete lists it. */
     boolean lists(long hash, Sibling delete) {
-        if (delete.timestamp() > newestDelete) return false;
-        for (Checkpoint checkpoint : entries.descendingMap().values()) {
-            PackedDeletes listed = checkpoint.deletes();
-            if (listed.newest() >= delete.timestamp() && listed.timestampOf(hash) >= delete.timestamp()) return true;
-        }
-        return false;
+        if (delete.timestamp() > newestDelete || entries.isEmpty()) return false;
+        return deletes.timestampOf(hash) >= delete.timestamp();
     }
 
     void onReplaced(StateKey key, Entry before, Entry after) {
         if (!Checkpoint.isKey(key) || Purge.isKey(key) || after.hasSiblingsOf(before)) return;
         if (entries.remove(key) instanceof Checkpoint removed) {
+            deletes.remove(removed.id());
             awaited.remove(removed.id());
             if (passed.remove(removed.id()) != null) relist();
         }
         if (!(Checkpoint.of(key, after) instanceof Checkpoint added)) return;
         entries.put(key, added);
+        deletes.add(added.id(), added.deletes());
         newestDelete = Math.max(newestDelete, added.deletes().newest());
         if (added.id() > horizon.checkpoint()) awaited.put(added.id(), added);
     }

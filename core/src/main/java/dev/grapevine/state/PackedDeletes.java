@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.SortedMap;
 
 /**
- * Deletes in LWW maps, as a hash of the key and a timestamp each, sorted by hash. They are searched where they lie, at the
- * end of a {@link Checkpoint}'s value.
+ * Deletes in LWW maps, as a hash of the key and a timestamp each, sorted by hash. They stay where they lie, at the
+ * end of a {@link Checkpoint}'s value, and a {@link DeleteIndex} refers to them.
  */
 final class PackedDeletes {
     private static final int DELETE_BYTES = 2 * Long.BYTES;
@@ -14,10 +14,13 @@ final class PackedDeletes {
     private final ByteBuffer bytes;
     private final long newest;
 
-    /** @throws MalformedPacketException if the remaining bytes end within a delete */
+    /** @throws MalformedPacketException if the remaining bytes end within a delete, or the hashes do not ascend */
     PackedDeletes(ByteBuffer from) {
         bytes = from.slice();
-        Fields.reader(from).check(bytes.remaining() % DELETE_BYTES == 0);
+        Fields in = Fields.reader(from);
+        in.check(bytes.remaining() % DELETE_BYTES == 0);
+        // A key that was listed many times would make a long chain in the index.
+        for (int index = 1; index < size(); index++) in.check(hash(index - 1) < hash(index));
         long max = 0;
         for (int index = 0; index < size(); index++) max = Math.max(max, timestamp(index));
         newest = max;
@@ -36,8 +39,7 @@ final class PackedDeletes {
     }
 
     void forEach(Visitor visitor) {
-        for (int index = 0; index < size(); index++)
-            visitor.accept(bytes.getLong(index * DELETE_BYTES), timestamp(index));
+        for (int index = 0; index < size(); index++) visitor.accept(hash(index), timestamp(index));
     }
 
     int size() {
@@ -49,25 +51,18 @@ final class PackedDeletes {
         return Math.min(timestamp, Long.MAX_VALUE - 1);
     }
 
-    private long timestamp(int index) {
+    /** Returns the {@link StateKey#hash} of a delete's key. */
+    long hash(int index) {
+        return bytes.getLong(index * DELETE_BYTES);
+    }
+
+    long timestamp(int index) {
         return clamp(bytes.getLong(index * DELETE_BYTES + Long.BYTES));
     }
 
     /** Returns the highest timestamp; 0 if there is none. */
     long newest() {
         return newest;
-    }
-
-    /** Returns the timestamp of the delete of the key with this {@link StateKey#hash}; 0 if there is none. */
-    long timestampOf(long hash) {
-        for (int low = 0, high = size() - 1; low <= high; ) {
-            int middle = low + high >>> 1;
-            long found = bytes.getLong(middle * DELETE_BYTES);
-            if (found == hash) return timestamp(middle);
-            if (found < hash) low = middle + 1;
-            else high = middle - 1;
-        }
-        return 0;
     }
 
     void write(Fields out) {

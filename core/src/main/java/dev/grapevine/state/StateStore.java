@@ -80,7 +80,7 @@ public final class StateStore {
         visible = new VisibleEntries(hashSecret);
         ids = new IdMap(hashSecret);
         logs = new OriginLogRegistry(hashSecret, limits);
-        checkpoints = new Checkpoints(logs);
+        checkpoints = new Checkpoints(logs, hashSecret);
         collector = new TombstoneCollector(this, spareOrigins, limits);
     }
 
