@@ -27,12 +27,15 @@ final class Checkpoints {
             new TreeMap<>(); // also those up to the horizon; oldest first
     private final NavigableMap<Long, Checkpoint> passed = new TreeMap<>(); // by id, as is the next
     private final NavigableMap<Long, Checkpoint> awaited = new TreeMap<>();
+    // Unless the awaited ones have changed, none of them can be passed before one of these versions is complete.
+    private final Map<Origin, Long> awaitedVersions = new TreeMap<>();
     private final NavigableSet<Long> inherited = new TreeSet<>();
     private final DeleteIndex deletes; // of all entries
     private volatile Horizon horizon = Horizon.NONE;
     private long newestDelete; // at least that of any remembered one
     private int retiredOrigins;
     private long passedCount;
+    private boolean hasAwaitedChanged; // since the last update
 
     Checkpoints(OriginLogRegistry logs, long hashSecret) {
         this.logs = logs;
@@ -153,6 +156,7 @@ final class Checkpoints {
 
     void onReplaced(StateKey key, Entry before, Entry after) {
         if (!Checkpoint.isKey(key) || Purge.isKey(key) || after.hasSiblingsOf(before)) return;
+        hasAwaitedChanged = true;
         if (entries.remove(key) instanceof Checkpoint removed) {
             deletes.remove(removed.id());
             awaited.remove(removed.id());
@@ -165,20 +169,38 @@ final class Checkpoints {
         if (added.id() > horizon.checkpoint()) awaited.put(added.id(), added);
     }
 
-    /** Passes the checkpoints that this replica has caught up with. */
+    /** Passes the checkpoints that this replica has caught up with. Called after every input, also while a newcomer awaits them all. */
     void update() {
-        if (awaited.isEmpty()) return;
+        if (awaited.isEmpty() || !hasAwaitedChanged && !hasAnyAwaitedVersion()) return;
+        hasAwaitedChanged = false;
+        awaitedVersions.clear();
         for (Iterator<Checkpoint> oldest = awaited.values().iterator(); oldest.hasNext(); ) {
             Checkpoint next = oldest.next();
             // A parent's entry is among the versions, so one that is missing then has been forgotten.
             if (next.parents().stream().anyMatch(awaited::containsKey)
-                    || !next.completed().isCoveredBy(logs::isCompleted)
-                    || !next.retired().isCoveredBy(logs::isCompleted)) continue;
+                    || awaitIfIncomplete(next.completed())
+                    || awaitIfIncomplete(next.retired())) continue;
             oldest.remove();
             passed.put(next.id(), next);
             passedCount++;
             list(next);
         }
+    }
+
+    private boolean hasAnyAwaitedVersion() {
+        for (Map.Entry<Origin, Long> version : awaitedVersions.entrySet())
+            if (logs.isCompleted(version.getKey(), version.getValue())) return true;
+        return false;
+    }
+
+    /** Notes the first of these versions that is not complete. Returns whether there is one. */
+    private boolean awaitIfIncomplete(VersionVector versions) {
+        for (int i = 0; i < versions.size(); i++) {
+            if (logs.isCompleted(versions.origin(i), versions.version(i))) continue;
+            awaitedVersions.merge(versions.origin(i), versions.version(i), Math::min);
+            return true;
+        }
+        return false;
     }
 
     private void list(Checkpoint checkpoint) {
@@ -198,6 +220,7 @@ final class Checkpoints {
         horizon = next;
         inherited.headSet(next.checkpoint(), true).clear();
         awaited.headMap(next.checkpoint(), true).clear();
+        hasAwaitedChanged = true;
         Map<Long, Checkpoint> before = passed.headMap(next.checkpoint(), true);
         if (before.isEmpty()) return;
         List<Checkpoint> forgotten = List.copyOf(before.values());
