@@ -604,7 +604,7 @@ public interface Grapevine extends AutoCloseable {
 
         /**
          * For how long nodes may be apart, cut off or stopped, and still merge their replicated state exactly. One that
-         * returns later sets its state aside. Deletes are remembered for this long, at 16 bytes each. It must be from
+         * returns later sets its state aside. Deletes are remembered for this long, at 24 bytes each. It must be from
          * 10 s to ten years. The default is {@code 96h}.
          */
         Builder maxSeparation(Duration time);

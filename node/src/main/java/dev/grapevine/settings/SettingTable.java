@@ -202,7 +202,7 @@ public final class SettingTable {
     public static final Setting<Duration> MAX_SEPARATION =
             row(Setting.of("max-separation", DURATION, Duration.ofNanos(StateSettings.DEFAULT_SEPARATION_NANOS), """
             For how long nodes may be apart, cut off or stopped, and still merge their replicated state exactly. One that \
-            returns later sets its state aside. Deletes are remembered for this long, at 16 bytes each.""")
+            returns later sets its state aside. Deletes are remembered for this long, at 24 bytes each.""")
                     .within(
                             "from 10 s to ten years",
                             time -> time.compareTo(Duration.ofNanos(StateSettings.MIN_SEPARATION_NANOS)) >= 0
