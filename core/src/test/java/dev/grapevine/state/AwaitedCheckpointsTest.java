@@ -53,7 +53,7 @@ class AwaitedCheckpointsTest {
     }
 
     private static Checkpoint randomCheckpoint(SplittableRandom random) {
-        long id = 1 + random.nextInt(CHECKPOINTS);
+        long id = 1L + random.nextInt(CHECKPOINTS);
         return new Checkpoint(
                 id,
                 1,

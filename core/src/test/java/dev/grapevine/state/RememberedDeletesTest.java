@@ -31,7 +31,7 @@ class RememberedDeletesTest {
                 .toList();
         for (int round = 0; round < 2; round++) {
             for (int step = 0; step < STEPS; step++) {
-                long id = 1 + random.nextInt(CHECKPOINTS);
+                long id = 1L + random.nextInt(CHECKPOINTS);
                 if (random.nextInt(3) == 0) forget(store, id);
                 else remember(store, id, randomDeletes(keys, random));
                 assertSameAsScan(store, keys, random);
