@@ -251,6 +251,7 @@ final class SoakCluster implements AutoCloseable {
                 "-XX:TieredStopAtLevel=1",
                 "-Xmx256m",
                 "-Dgrapevine.rate=" + SoakSetup.RATE,
+                "-Dgrapevine.separationMinutes=" + SoakSetup.MAX_SEPARATION.toMinutes(),
                 "-Dgrapevine.seed=" + SoakSetup.SETUP.seed(),
                 "-Dgrapevine.members=" + SoakSetup.SETUP.members(),
                 "-cp",

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
  * </pre>
  *
  * Properties: {@code grapevine.minutes} (120), {@code grapevine.members} (5), {@code grapevine.seed} (1),
- * {@code grapevine.rate} (10; see {@link SoakSetup#RATE}), {@code grapevine.onlyRollouts} (false), and {@code
+ * {@code grapevine.rate} (10; see {@link SoakSetup#RATE}), {@code grapevine.separationMinutes} (10; see
+ * {@link SoakSetup#MAX_SEPARATION}), {@code grapevine.onlyRollouts} (false), and {@code
  * grapevine.upgradeFrom}, an older checkout built with {@code scripts/maven -DskipTests package}, which the cluster runs
  * until the rolling restart halfway through. It must have the API that the workloads of this build use.
  */

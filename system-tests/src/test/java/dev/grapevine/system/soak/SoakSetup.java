@@ -19,9 +19,9 @@ final class SoakSetup {
 
     /**
      * Each expired key of the load is remembered for this long. With the default of four days, the heap would rightly grow for the whole
-     * run, and no node would ever forget anything.
+     * run, and no node would ever forget anything. A long time shows instead whether remembered deletes cost CPU.
      */
-    static final Duration MAX_SEPARATION = Duration.ofMinutes(10);
+    static final Duration MAX_SEPARATION = Duration.ofMinutes(Long.getLong("grapevine.separationMinutes", 10));
 
     /** The first must know when its clock jumps, and the second has only an invariant about a short time. */
     private static final List<String> SIMULATED_ONLY = List.of("expiry", "tombstones");
