@@ -103,10 +103,7 @@ final class SoakInvariants {
         }
     }
 
-    /**
-     * Each side of a partition goes on with the sessions that it has, and a node that reaches no majority in time takes that for one.
-     * A session also ends when a wrong clock says so.
-     */
+    /** Each side of a partition goes on with the sessions that it has. A session also ends when a wrong clock says so. */
     private static void sessionsAreCurrent(History history, Checks checks) {
         for (Event<Journal.SessionChecked> check : history.events(Journal.SessionChecked.class))
             checks.require(true, check, () -> "");
@@ -114,9 +111,8 @@ final class SoakInvariants {
             if (complaint.fact().kind() == Complaint.Kind.STALE_SESSION)
                 checks.require(
                         history.disturbances(complaint.at() - SoakRun.RECOVERY, complaint.at()).stream()
-                                .anyMatch(fault -> Replay.isStarvation(fault)
-                                        || List.of(Cause.PARTITION, Cause.NETWORK, Cause.CLOCK)
-                                                .contains(fault.cause())),
+                                .anyMatch(fault -> List.of(Cause.PARTITION, Cause.NETWORK, Cause.CLOCK)
+                                        .contains(fault.cause())),
                         complaint,
                         () -> complaint.instance() + ": " + complaint.fact().text());
     }
