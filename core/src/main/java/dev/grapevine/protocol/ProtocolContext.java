@@ -42,6 +42,11 @@ public interface ProtocolContext {
         return isJoining();
     }
 
+    /** Returns whether this node has completed its initial sync. No input announces it. */
+    default boolean isInSync() {
+        return true;
+    }
+
     /** Returns whether nothing has arrived for three probe intervals, and probes have failed meanwhile. No input announces it. */
     default boolean isIsolated() {
         return false;

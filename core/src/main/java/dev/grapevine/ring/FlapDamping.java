@@ -9,6 +9,8 @@ import java.util.List;
  * pause, or a silence that has cost the member its keys. From the second flap on, the member announces that it is
  * unsteady. From the third, it takes the weight 0 if enough others are steady. Both last until it has not flapped for
  * twice the longest interval between its recent flaps.
+ *
+ * <p>A member also starts out unsteady, since its initial sync keeps it busy. That ends with the sync, or when it had to take keys.
  */
 final class FlapDamping {
     private static final int FLAPS = 3;
@@ -22,6 +24,7 @@ final class FlapDamping {
     private static final long LONG_PAUSE_NANOS = ClaimOwnership.VALID_NANOS;
 
     private final List<Long> flapNanos = new ArrayList<>();
+    private boolean isStarting = true;
     private int seenLosses;
     private long unsteadyUntilNanos;
     private long suppressedUntilNanos;
@@ -37,10 +40,13 @@ final class FlapDamping {
      * Returns whether this node should own nothing for now.
      */
     @SuppressWarnings("ReferenceEquality") // the same instance means that nothing changed
-    boolean isSuppressed(OwnershipStrategy ownership, RingMembers members, RingContext context) {
+    boolean isSuppressed(OwnershipStrategy ownership, Holdings holdings, RingMembers members, RingContext context) {
+        isStarting =
+                isStarting && !context.node().isInSync() && holdings.slots().isEmpty();
+        if (isStarting && Obstacle.ofMembership(context.node()) != null) return true; // it knows no others yet
         if (ownership.flaps() != seenLosses) onFlap(context.nowNanos());
         seenLosses = ownership.flaps();
-        if (context.nowNanos() >= suppressedUntilNanos) return false;
+        if (!isStarting && context.nowNanos() >= suppressedUntilNanos) return false;
         Configuration configuration = ownership.configuration();
         if (members != counted || configuration != countedIn)
             othersSuffice = othersSuffice(members, configuration, context.selfName());
@@ -51,7 +57,11 @@ final class FlapDamping {
 
     /** Returns whether others should not count on this node to take over their keys. */
     boolean isUnsteady(long nowNanos) {
-        return nowNanos < unsteadyUntilNanos;
+        return isStarting || nowNanos < unsteadyUntilNanos;
+    }
+
+    boolean isStarting() {
+        return isStarting;
     }
 
     private void onFlap(long now) {

@@ -102,7 +102,7 @@ final class RingInstance {
     void advance(RingContext context, Consumer<Event> events) {
         boolean wasSuppressed = isSuppressed;
         if (wasSuppressed && context.nowNanos() >= nextReadNanos()) read(context); // the others may no longer suffice
-        isSuppressed = damping.isSuppressed(ownership, members, context);
+        isSuppressed = damping.isSuppressed(ownership, holdings, members, context);
         isUnsteady = damping.isUnsteady(context.nowNanos());
         if (self != context.node().self() || isSuppressed != wasSuppressed) {
             self = context.node().self();
@@ -146,13 +146,14 @@ final class RingInstance {
     }
 
     private @Nullable Warning warningAboutMembers() {
-        if (isSuppressed)
+        if (isSuppressed && !damping.isStarting())
             return new Warning(
                     "gives this node no keys for now, because it is often unresponsive: look for pauses and packet loss",
                     false);
         if (members.misconfiguration(settings.expected(), needsSize) instanceof String text)
             return new Warning(text, true);
         boolean hasOwners = isDraining
+                || isSuppressed
                 || goal.weight() > 0
                 || members.live().stream().anyMatch(member -> member.ring().weight() > 0);
         if (!hasOwners) return new Warning("has no owners: no live member has its tag and a weight above 0", true);

@@ -624,6 +624,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public boolean isInSync() {
+            return NodeMachine.this.isInSync();
+        }
+
+        @Override
         public boolean isIsolated() {
             return membership.isIsolated();
         }
