@@ -10,6 +10,7 @@ import dev.grapevine.ring.Slots;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
+import dev.grapevine.stack.SyncCommand;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,6 +45,7 @@ final class RingApplication implements Observer {
         running.put(host.index(), new Holder(host));
         sim.command(host, new RingCommand.TokenPersisted(PersistedState.token(sim.backup(host))));
         sim.command(host, new RingCommand.Open(RING, settings));
+        sim.command(host, new SyncCommand.Start()); // a node takes its keys after that
     }
 
     @Override
