@@ -10,7 +10,8 @@ import java.util.List;
  * unsteady. From the third, it takes the weight 0 if enough others are steady. Both last until it has not flapped for
  * twice the longest interval between its recent flaps.
  *
- * <p>A member also starts out unsteady, since its initial sync keeps it busy. That ends with the sync, or when it had to take keys.
+ * <p>In a ring with leases, a member also starts out unsteady, since its initial sync can keep it too busy to renew one. That ends
+ * with the sync, or when it had to take keys.
  */
 final class FlapDamping {
     private static final int FLAPS = 3;
@@ -24,13 +25,17 @@ final class FlapDamping {
     private static final long LONG_PAUSE_NANOS = ClaimOwnership.VALID_NANOS;
 
     private final List<Long> flapNanos = new ArrayList<>();
-    private boolean isStarting = true;
+    private boolean isStarting;
     private int seenLosses;
     private long unsteadyUntilNanos;
     private long suppressedUntilNanos;
     private RingMembers counted = RingMembers.NONE;
     private Configuration countedIn = Configuration.NONE;
     private boolean othersSuffice; // among those
+
+    FlapDamping(boolean hasLeases) {
+        isStarting = hasLeases;
+    }
 
     void onPause(long pauseNanos, long nowNanos) {
         if (pauseNanos >= LONG_PAUSE_NANOS) onFlap(nowNanos);

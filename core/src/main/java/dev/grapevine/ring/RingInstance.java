@@ -26,7 +26,7 @@ final class RingInstance {
     final OwnershipStrategy ownership;
 
     private final String name;
-    private final FlapDamping damping = new FlapDamping();
+    private final FlapDamping damping;
     private final RingSettings settings;
     private RingMembers members = RingMembers.NONE;
     private @Nullable Warning warning; // about the members
@@ -47,6 +47,7 @@ final class RingInstance {
     RingInstance(String name, RingSettings settings, RingContext context) {
         this.name = name;
         this.settings = settings;
+        damping = new FlapDamping(settings.expected() > 0);
         ownership = settings.expected() > 0
                 ? new LeaseOwnership(settings, holdings, context)
                 : new ClaimOwnership(holdings);

@@ -162,6 +162,7 @@ class SlowSetupTest {
         String key = openRings(cluster);
         restart(cluster, node -> {
             Ring ring = node.ring("echo", RingOptions.exclusive(3));
+            node.initialSync().join();
             cluster.eventually("it owns the key again", PATIENCE, () -> ring.owns(key));
             calls.add(echo(cluster.node(0)).requestOwner(key, "a"));
             cluster.runFor(ofSeconds(2));
