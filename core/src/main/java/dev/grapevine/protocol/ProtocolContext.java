@@ -52,6 +52,11 @@ public interface ProtocolContext {
         return false;
     }
 
+    /** Returns whether this process was paused or starved within its last two probes. No input announces the end. */
+    default boolean wasPausedRecently() {
+        return false;
+    }
+
     /** Returns the names of the missing peers for whose sake it {@link #hasStartedInMinority}, sorted. */
     default List<String> awaitedPeers() {
         return List.of();

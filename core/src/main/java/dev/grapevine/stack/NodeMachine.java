@@ -634,6 +634,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public boolean wasPausedRecently() {
+            return membership.wasPausedRecently();
+        }
+
+        @Override
         public boolean hasStartedInMinority() {
             return membership.hasStartedInMinority();
         }

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  * <p>All live members are asked, since a write may have reached only one. Calls that arrive during a round share the next.
  * Each {@link Goal} has a barrier of its own, so that no call times out behind a round that waits for more than it does.
  *
- * <p>Callers take silence for a partition. So timeouts count only the time in which this process runs, and can hear a response.
+ * <p>Timeouts count only the time in which this process runs, and can hear a response.
  */
 public final class ReadBarrier {
     /** What a call waits for. */
@@ -32,7 +32,7 @@ public final class ReadBarrier {
         CONTACT,
         /** The state of all members that respond, who must be a majority. */
         MAJORITY_STATE,
-        /** The state of all members that respond. That may be none only if the failure detector has found this node isolated. */
+        /** The state of all members that respond. They may be a minority unless this node was just paused, and none if it is isolated. */
         REACHABLE_STATE
     }
 
@@ -113,9 +113,7 @@ public final class ReadBarrier {
         boolean hasContact = peers.size() + 1 - silent.size() >= minLive && !context.hasStartedInMinority();
         boolean comparesState = goal != Goal.CONTACT; // the hashes and versions grow with the cluster
         if (comparesState && obstacle.isEmpty()) caughtUpNanos = Math.min(startNanos, nowNanos);
-        // If nobody responds, the responses may be queued behind this node's own backlog.
-        boolean trustsSilence =
-                runningNanos - startRunningNanos >= SILENCE_NANOS && (!responded.isEmpty() || context.isIsolated());
+        boolean trustsSilence = runningNanos - startRunningNanos >= SILENCE_NANOS && canJudgeSilence(context);
         boolean hasReachableState =
                 missing.isEmpty() && (trustsSilence || silent.stream().noneMatch(Member::isLive));
         boolean isReached = switch (goal) {
@@ -142,6 +140,14 @@ public final class ReadBarrier {
         nextDeadlineNanos = current.isEmpty() && next.isEmpty()
                 ? Long.MAX_VALUE
                 : missing.isEmpty() ? retryNanos : nowNanos + CHECK_NANOS;
+    }
+
+    /**
+     * If nobody responds, the responses may be queued behind this node's own backlog. After a pause, those that do respond may
+     * have shared it, as the pods of one machine do, and have missed the same writes.
+     */
+    private boolean canJudgeSilence(ProtocolContext context) {
+        return responded.isEmpty() ? context.isIsolated() : !context.wasPausedRecently();
     }
 
     /** While a call waits, the barrier is due within the time of a retry, so a longer gap is a pause. */

@@ -344,6 +344,11 @@ public final class Membership {
         return context.health.isIsolated();
     }
 
+    /** Returns whether this process was paused or starved within its last two probes. */
+    public boolean wasPausedRecently() {
+        return context.health.isShortOfCpu();
+    }
+
     /** Returns whether this node has yet to meet a majority of its seeds, or of the peers that it had before a restart. */
     public boolean hasStartedInMinority() {
         return seeds.hasStartedInMinority();

@@ -185,19 +185,37 @@ class SessionRepositoryTest {
     @GrapevineTest(nodes = 5, seeds = 3)
     void instancesThatResumeTogetherDoNotVouchForEachOther(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
-        for (Duration delay : List.of(ZERO, ofMillis(10), ofMillis(100), ofMillis(300), ofMillis(500))) {
-            String id = shop.apply(0).logIn("ann");
-            Fault full = cluster.partition(3, 4); // two pods of one machine
-            cluster.pause(3);
-            cluster.pause(4);
+        for (Duration silence : List.of(ofMillis(700), ofMillis(2_500), ofSeconds(5))) {
+            for (Duration delay : List.of(ZERO, ofMillis(10), ofMillis(100), ofMillis(500), ofSeconds(2))) {
+                String id = shop.apply(0).logIn("ann");
+                Fault full = cluster.partition(3, 4); // two pods of one machine
+                cluster.pause(3);
+                cluster.pause(4);
+                cluster.runFor(ofSeconds(30));
+                shop.apply(0).sessions.deleteById(id);
+                cluster.after(silence, full::heal); // the machine's network comes back after its processes
+                cluster.resume(3);
+                cluster.resume(4);
+                cluster.runFor(delay);
+                assertThat(shop.apply(4).has(id))
+                        .as("after %s of a silence of %s", delay, silence)
+                        .isFalse();
+                cluster.runFor(ofMinutes(10));
+            }
+        }
+    }
+
+    @GrapevineTest(nodes = 20, seeds = 2)
+    void instancesThatResumeIntoAPartitionGoOnBeforeARequestTimesOut(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        for (int[] side : List.of(new int[] {1}, new int[] {2, 3})) {
+            Fault cut = cluster.partition(side);
+            for (int node : side) cluster.pause(node);
             cluster.runFor(ofSeconds(30));
-            shop.apply(0).sessions.deleteById(id);
-            cluster.after(ofMillis(700), full::heal); // the twin is nearer than the others
-            cluster.resume(3);
-            cluster.resume(4);
-            cluster.runFor(delay);
-            assertThat(shop.apply(4).has(id)).as("after " + delay).isFalse();
-            cluster.runFor(ofMinutes(10));
+            for (int node : side) cluster.resume(node);
+            assertThat(shop.apply(side[0]).has(id)).isTrue();
+            heal(cluster, cut);
         }
     }
 
