@@ -7,6 +7,7 @@ import dev.grapevine.node.lifecycle.Suspension;
 import dev.grapevine.node.management.LocalManagement;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.ring.RingRegistry;
+import dev.grapevine.node.rpc.LocalRpc;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
@@ -33,6 +34,7 @@ record LocalExtensionHost(
         LocalManagement management,
         Spans spans,
         RingRegistry rings,
+        LocalRpc rpc,
         HealthMonitor health,
         Suspension suspension,
         long heapBytes,
@@ -104,6 +106,11 @@ record LocalExtensionHost(
     @Override
     public Supplier<GroupView> watch(String ring, Runnable onChange) {
         return Objects.requireNonNull(rings.find(ring)).watchGroup(onChange);
+    }
+
+    @Override
+    public void setAwaitingHandlers(boolean isAwaiting) {
+        rpc.setAwaitingHandlers(isAwaiting);
     }
 
     @Override

@@ -269,6 +269,7 @@ final class LocalNode implements Grapevine {
                 management,
                 spans,
                 rings,
+                rpc,
                 health,
                 suspension,
                 config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes()),

@@ -80,7 +80,10 @@ public interface ExtensionHost {
      */
     CompletableFuture<Void> readBarrier(Duration timeout);
 
-    /** Like {@link #readBarrier}, but the members that respond within a second need not be a majority. One must respond, unless the node is isolated. */
+    /**
+     * Like {@link #readBarrier}, but the members that respond within a second need not be a majority, except just after a pause.
+     * One must respond, unless the node is isolated.
+     */
     CompletableFuture<Void> catchUp(Duration timeout);
 
     /** Completes when a majority has responded, not counting members that have failed one by one, or fails with a {@code ClusterTimeoutException}. */
@@ -109,6 +112,9 @@ public interface ExtensionHost {
      * @throws java.io.UncheckedIOException if the address is taken, or the data directory has been used; the node stays suspended
      */
     void resume();
+
+    /** While true, a request waits for a handler that is not registered, as it does during the setup callback. */
+    void setAwaitingHandlers(boolean isAwaiting);
 
     /** Makes the exclusive rings that are opened from now on expect one member and no arbiter. Safe only in a test. */
     void expectNoPeers();

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
 
@@ -70,10 +71,14 @@ final class NodeFactory {
                         properties.executor(),
                         bean -> builder.executor(context.getBean(bean, Executor.class)));
             context.getBeanProvider(GrapevineCustomizer.class).orderedStream().forEach(each -> each.customize(builder));
-            if (host != null) return withQuotas(host.start(builder));
-            return withQuotas(builder.start(node -> {
-                if (isIsolated) ExtensionHost.of(node).expectNoPeers();
-            }));
+            Consumer<Grapevine> setup = node -> {
+                ExtensionHost.of(node).setAwaitingHandlers(true); // until NodeLifecycle sees that all beans exist
+                if (isIsolated && host == null) ExtensionHost.of(node).expectNoPeers();
+            };
+            if (host == null) return withQuotas(builder.start(setup));
+            Grapevine simulated = host.start(builder);
+            setup.accept(simulated); // no simulated time has passed
+            return withQuotas(simulated);
         } catch (InvalidSettingException e) {
             throw new InvalidPropertyException(e);
         }

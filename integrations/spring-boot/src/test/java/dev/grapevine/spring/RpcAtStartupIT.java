@@ -5,11 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Response;
 import dev.grapevine.RpcException;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.Service;
 import dev.grapevine.membership.Profile;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -27,6 +29,9 @@ class RpcAtStartupIT {
     private final Grapevine caller =
             Grapevine.builder("caller").cluster("shop").profile(Profile.LOCAL).start();
 
+    private CompletableFuture<Response<String>> earlyRequest;
+    private CompletableFuture<Response<String>> earlyRequestWithoutHandler;
+
     @ImportAutoConfiguration(GrapevineAutoConfiguration.class)
     static class Shop {}
 
@@ -39,6 +44,20 @@ class RpcAtStartupIT {
                 assertServesOnceListed();
                 second.getBean(Grapevine.class).kill();
             }
+        }
+    }
+
+    @Test
+    void aRequestWaitsForTheBeanThatRegistersItsHandler() {
+        try (ConfigurableApplicationContext context = start()) {
+            assertThat(earlyRequest.join().value()).isEqualTo("3");
+            assertThat(earlyRequestWithoutHandler)
+                    .failsWithin(TIMEOUT)
+                    .withThrowableOfType(ExecutionException.class)
+                    .havingCause()
+                    .isInstanceOfSatisfying(
+                            RpcException.class, e -> assertThat(e.reason()).isEqualTo(RpcException.Reason.NO_HANDLER));
+            context.getBean(Grapevine.class).kill();
         }
     }
 
@@ -71,12 +90,11 @@ class RpcAtStartupIT {
 
         assertThat(caller.member("shop-1").orElseThrow().isLive()).isTrue();
         assertThat(caller.services().healthy("shop")).isEmpty();
-        assertThat(price(caller).request("shop-1", "apple"))
-                .failsWithin(TIMEOUT)
-                .withThrowableOfType(ExecutionException.class)
-                .havingCause()
-                .isInstanceOfSatisfying(
-                        RpcException.class, e -> assertThat(e.reason()).isEqualTo(RpcException.Reason.NO_HANDLER));
+        earlyRequest = price(caller).request("shop-1", "apple", TIMEOUT);
+        earlyRequestWithoutHandler = method(caller, "stock").request("shop-1", "apple", TIMEOUT);
+        // Once this is answered, those have arrived.
+        method(node, "echo").onRequest(request -> request.respond(""));
+        method(caller, "echo").request("shop-1", "", TIMEOUT).join();
         return price(node).onRequest(request -> request.respond("3"));
     }
 
@@ -90,6 +108,10 @@ class RpcAtStartupIT {
     }
 
     private static RpcMethod<String, String> price(Grapevine node) {
-        return node.rpc().method("price", Codec.STRING, Codec.STRING);
+        return method(node, "price");
+    }
+
+    private static RpcMethod<String, String> method(Grapevine node, String name) {
+        return node.rpc().method(name, Codec.STRING, Codec.STRING);
     }
 }

@@ -33,6 +33,7 @@ final class HandlerRegistry {
             new PriorityQueue<>(Comparator.comparingLong(entry -> entry.request.deadlineNanos()));
     private long arrivals;
     private boolean hasSetupEnded;
+    private boolean isAwaitingHandlers; // of a framework that creates the application after the node
 
     HandlerRegistry(Driver driver, RequestBudget budget, LongAdder shed) {
         this.driver = driver;
@@ -55,6 +56,11 @@ final class HandlerRegistry {
 
     synchronized void onSetupEnded() {
         hasSetupEnded = true;
+        setAwaitingHandlers(isAwaitingHandlers);
+    }
+
+    synchronized void setAwaitingHandlers(boolean isAwaiting) {
+        isAwaitingHandlers = isAwaiting;
         removeWaiting(request -> true).forEach(this::onRequestReceived);
     }
 
@@ -63,7 +69,7 @@ final class HandlerRegistry {
         dropTimedOut();
         RpcHandler handler = handlers.get(request.handler());
         if (handler != null) handler.onRequestReceived(request);
-        else if (hasSetupEnded) reject(request, RpcStatus.NO_HANDLER);
+        else if (hasSetupEnded && !isAwaitingHandlers) reject(request, RpcStatus.NO_HANDLER);
         // The sender retries this, and so follows the key if it moves to another member meanwhile.
         else if (!request.key().isEmpty()) reject(request, RpcStatus.NOT_OWNER);
         else if (budget.tryAcquire(request.sender(), request.handler(), request.contentBytes()))

@@ -190,6 +190,11 @@ public final class LocalRpc implements Rpc {
         handlers.onSetupEnded();
     }
 
+    /** Prolongs the setup for an application that registers its handlers after the callback has returned. */
+    public void setAwaitingHandlers(boolean isAwaiting) {
+        handlers.setAwaitingHandlers(isAwaiting);
+    }
+
     /** Queues an incoming request. Called on the event loop. */
     public void onRequestReceived(RequestReceived received) {
         handlers.onRequestReceived(received);
