@@ -40,6 +40,7 @@ final class FlapDamper {
     private final ArrayDeque<Long> refutations = new ArrayDeque<>();
     private final LinkedHashMap<String, Long> unreachable = new LinkedHashMap<>(); // name to time, latest last
     private boolean quarantined;
+    private boolean isListedAsLive; // the quarantine began after a refutation, and has not kept this node out yet
     private long quarantinedNanos;
     private int relapses;
     private long claimedIncarnation;
@@ -54,6 +55,7 @@ final class FlapDamper {
      * refute it.
      */
     boolean suppressesRefutation(long incarnation, Status status) {
+        if (status != Status.SUSPECT) isListedAsLive = false;
         if (quarantined) {
             claimedIncarnation = Math.max(claimedIncarnation, incarnation);
             return true;
@@ -75,9 +77,15 @@ final class FlapDamper {
         return true;
     }
 
+    /** Records a failure declaration that an overloaded node hears of when it has already refuted the suspicion. */
+    void onRefutedTooLate(long currentIncarnation) {
+        if (!quarantined) isListedAsLive = suppressesRefutation(currentIncarnation, Status.FAILED);
+    }
+
     /**
      * Ends the quarantine, and returns true, once the node has been healthy for the hold-down time, which doubles with
-     * each quarantine. It ends immediately if the cause turns out to be a partition.
+     * each quarantine. It ends immediately if the cause turns out to be a partition, or if the node has recovered before
+     * it was out, since it would otherwise cause one more failure itself.
      */
     boolean tryRelease() {
         if (!quarantined) return false;
@@ -85,10 +93,11 @@ final class FlapDamper {
         boolean awaitsAcks = health.directAcks() < HOLD_DOWN_ACKS && context.table.live() > 1;
         boolean recovered = context.nowNanos >= health.degradedNanos() + holdDownNanos() && !awaitsAcks;
         boolean timedOut = context.nowNanos >= quarantinedNanos + MAX_HOLD_DOWNS * holdDownNanos();
-        if (!recovered && !sawPartition() && !timedOut) return false;
+        boolean wasNeedless = sawPartition() || isListedAsLive && !health.isOverloaded();
+        if (!recovered && !wasNeedless && !timedOut) return false;
         CoverageProbe.QUARANTINE_ENDED.hit();
         quarantined = false;
-        if (!sawPartition()) relapses++;
+        if (!wasNeedless) relapses++;
         return true;
     }
 

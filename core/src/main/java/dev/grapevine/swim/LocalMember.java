@@ -228,10 +228,8 @@ final class LocalMember {
         } else if (claim != null && context.table.size() == 1 && isOfEarlierProcess(claim)) {
             supersede(generation); // before joining, so that the two processes never share an identity
         } else if (claim == null || status != Status.ALIVE) {
-            // An overloaded node refutes too late: it learns of each failure when it has already answered the
-            // suspicion.
             if (status == Status.FAILED && incarnation == self.incarnation() - 1 && context.health.isOverloaded())
-                context.flapDamper.suppressesRefutation(self.incarnation(), status);
+                context.flapDamper.onRefutedTooLate(self.incarnation());
             if ((status == Status.FAILED || status == Status.LEFT) && incarnation != declaredIncarnation) {
                 declaredIncarnation = incarnation;
                 context.publish(new MembershipEvent.SelfDeclaredFailed(from.address()));

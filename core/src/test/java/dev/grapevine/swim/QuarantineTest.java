@@ -26,8 +26,7 @@ class QuarantineTest {
     private void pauseAndGetDeclaredFailed(long pauseNanos) {
         node.runFor(10 * INTERVAL);
         node.handle(new Input.Paused(pauseNanos));
-        Member self = node.membership.self();
-        node.receive(address(1), new Message.MemberRecord(self.withStatus(Status.FAILED, self.incarnation())));
+        claim(Status.FAILED);
     }
 
     private List<MembershipEvent.Quarantined> quarantines() {
@@ -50,6 +49,30 @@ class QuarantineTest {
     @ParameterizedTest(name = "{0} pauses in a row: {1} quarantines")
     @CsvSource({"1, 0", "2, 1"})
     void aFailureDeclaredBeforeTheRefutationArrivedCountsOnlyInAnOverload(int pauses, int expected) {
+        flapWithLateRefutations(pauses);
+        assertThat(quarantines()).hasSize(expected);
+    }
+
+    @Test
+    void aNodeThatIsStillListedAsLiveRefutesAgainOnceItsOverloadHasEnded() {
+        flapWithLateRefutations(2);
+        claim(Status.SUSPECT);
+        assertThat(timeUntilItRefutes()).isBetween(1L, HOLD_DOWN / 2);
+    }
+
+    @Test
+    void aNodeThatIsDeclaredFailedDuringItsOverloadStaysOut() {
+        flapWithLateRefutations(2);
+        claim(Status.FAILED);
+        assertThat(timeUntilItRefutes()).isGreaterThanOrEqualTo(HOLD_DOWN);
+    }
+
+    private void claim(Status status) {
+        Member self = node.membership.self();
+        node.receive(address(1), new Message.MemberRecord(self.withStatus(status, self.incarnation())));
+    }
+
+    private void flapWithLateRefutations(int pauses) {
         for (int flap = 0; flap < FLAPS; flap++) {
             node.runFor(20 * INTERVAL);
             Member self = node.membership.self();
@@ -58,7 +81,6 @@ class QuarantineTest {
             for (int pause = 0; pause < pauses; pause++) node.handle(new Input.Paused(INTERVAL));
             node.receive(address(1), new Message.MemberRecord(self.withStatus(Status.FAILED, self.incarnation())));
         }
-        assertThat(quarantines()).hasSize(expected);
     }
 
     @Test
