@@ -262,6 +262,20 @@ class FaultyJobsTest {
         assertThat(outcomes(cluster)).containsOnly(Outcome.SUCCEEDED);
     }
 
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void aRetryGoesElsewhereAlsoIfItOvertakesOccurrencesThatAreLate(SimulatedCluster cluster) {
+        JobOptions options = JobOptions.DEFAULT.withRetries(1, ofMillis(200));
+        List<Start> starts = deploy(cluster, Schedule.fixedRate(ofSeconds(10)), options, start -> {
+            cluster.runFor(ofSeconds(25));
+            throw new IllegalStateException("no connection");
+        });
+        cluster.runFor(ofSeconds(900));
+
+        assertThat(starts).filteredOn(start -> start.run.attempt() == 2).hasSizeGreaterThan(10);
+        assertThat(starts.stream().map(start -> start.run.scheduledTime() + " on " + start.member))
+                .doesNotHaveDuplicates();
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void aMemberThatIsNotReadyRunsAJobOnlyIfNoOtherCan(SimulatedCluster cluster) {
         List<Start> starts = deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT, start -> {});

@@ -23,13 +23,17 @@ final class JobFitness {
         this.self = self;
     }
 
-    /** Also remembers this member's attempts, which the record soon drops. */
-    long of(JobRecord record, boolean isReady) {
+    /**
+     * Also remembers this member's attempts, which the record soon drops.
+     *
+     * @param isRetryNext whether the next attempt is the first of the record's retries
+     */
+    long of(JobRecord record, boolean isRetryNext, boolean isReady) {
         for (Attempt attempt : record.attempts().reversed())
             if (attempt.member().equals(self)) remember(attempt);
         failedHere.retainAll(record.retries().stream().map(Retry::scheduled).toList());
-        Retry retry = record.retries().isEmpty() ? null : record.retries().getFirst();
-        boolean repeatsHere = retry != null && retry.due() <= record.next() && failedHere.contains(retry.scheduled());
+        boolean repeatsHere =
+                isRetryNext && failedHere.contains(record.retries().getFirst().scheduled());
         return (isReady ? READY : 0) + (repeatsHere ? 0 : NOT_FAILED_HERE) + JobRecord.NEVER + 1 - lastFailure;
     }
 

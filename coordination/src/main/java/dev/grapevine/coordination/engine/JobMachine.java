@@ -146,9 +146,16 @@ public final class JobMachine {
     /** Notes that some member reads the record. Returns this member's fitness, or 0 unless it is about to ask for the lock. */
     long onRead() {
         standby.onRead();
-        long own = fitness.of(table.record(name), group.isReady); // in any case, so that it sees every attempt
+        long own = fitness(table.record(name)); // in any case, so that it sees every attempt
         boolean isAble = isActive() && isLoaded() && storeError.isEmpty();
         return isAble && millisUntilWork() <= GroupClock.MAX_SKEW_MILLIS ? own : 0;
+    }
+
+    /** Judges as of when the attempt is due, since another member's clock may already show that time. */
+    private long fitness(JobRecord record) {
+        long startMillis = table.clock.estimate() + Math.min(millisUntilWork(), GroupClock.MAX_SKEW_MILLIS);
+        boolean isRetryNext = policy.isRetryNext(record, table.control(name), startMillis, ageMillis());
+        return fitness.of(record, isRetryNext, group.isReady);
     }
 
     private boolean isLoaded() {
@@ -250,7 +257,7 @@ public final class JobMachine {
     }
 
     private boolean yieldsTo(long fittest, JobRecord stored) {
-        if (fittest <= fitness.of(stored, group.isReady)) return false;
+        if (fittest <= fitness(stored)) return false;
         CoverageProbe.JOB_LEFT_TO_FITTER.hit();
         if (yieldedSequence != version.sequence()) yieldedNanos = group.nowNanos;
         yieldedSequence = version.sequence();

@@ -141,6 +141,17 @@ public record JobPolicy(
         return record(cursor, Math.max(control.triggered(), record.triggered()), retries, attempts, record);
     }
 
+    /**
+     * Returns whether the attempt that starts at this time would be the first of the record's retries.
+     *
+     * @param age as for {@link #adopt}
+     */
+    boolean isRetryNext(JobRecord record, JobControl control, long now, long age) {
+        if (record.retries().isEmpty()) return false;
+        JobRecord started = start(dropMisfires(adopt(record, control, now, age), now), control, now, "", 0);
+        return started.retries().size() < record.retries().size();
+    }
+
     /** Ends the running attempt, and plans its retry. An operator who cancels a run wants none. */
     JobRecord end(JobRecord record, Outcome outcome, String error, long now) {
         List<Attempt> attempts = new ArrayList<>(record.attempts());
