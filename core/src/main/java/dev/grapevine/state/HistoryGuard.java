@@ -205,13 +205,14 @@ final class HistoryGuard {
         awaitsGeneration = null;
     }
 
-    /** The other side cannot have forgotten a process that started lately, on a side that has not met it since. */
+    /** A process that started after both horizons is known to one side only, and neither has forgotten anything about it. */
     private boolean isKept(OriginLog log, Lineage peer) {
         if (!log.origin.shared() || isTooNewToBeOutOfDate()) return true;
+        long forgotten = Math.max(peer.horizon().id(), checkpoints.horizon().checkpoint());
         return hasJustStarted()
                 && (log.origin.equals(context.sharedOrigin)
                         || earlierOrigins.contains(log.origin)
-                        || log.startedMillis > Horizon.millisOf(peer.horizon().id()));
+                        || log.startedMillis > Horizon.millisOf(forgotten));
     }
 
     /** It has only what other newcomers sent it so recently that no cluster has forgotten anything since, by any clock. */

@@ -691,6 +691,30 @@ class SeparationTest {
 
     @Test
     @Tag("slow")
+    void aVolumeThatGivesWayToOlderStateGetsTheValuesWhoseDeletesItHasSetAside() {
+        start(SEPARATION);
+        replace(3);
+        admins(3).add("eve");
+        admins(3).add("trent"); // so that the others keep this process's versions
+        cluster.runFor(ofSeconds(2));
+        Fault cut = cluster.partition(3);
+        cluster.pause(3); // so that it forgets nothing
+        admins(1).remove("eve");
+        cluster.runFor(BEYOND);
+        stop(0, 1, 2, 4, 5);
+
+        cut.heal();
+        cluster.resume(3);
+        cluster.await(cluster.start(4).initialSync(ofMinutes(2)));
+        cluster.runFor(ofSeconds(5));
+
+        assertThat(nodesThatSetAside()).containsExactly(4);
+        assertThat(admins(3).contains("eve")).isTrue();
+        assertThat(admins(4).contains("eve")).isTrue();
+    }
+
+    @Test
+    @Tag("slow")
     void aFullStopDoesNotCountAsASeparation() {
         start(SEPARATION);
         stop(0, 1, 2, 5);
