@@ -118,7 +118,7 @@ final class Quorums {
         double since = history.lastHealthy(at);
         if (!wasSeparated(history, since, at)) return false;
         List<Instance> recent = recentParticipants(history, at).toList();
-        boolean hasWaited = hasWaitedForSeeds(history, at) || haveReapedBeforeAnyRingRan(history, since, at);
+        boolean hasWaited = hasWaitedForSeeds(history, at) || haveReapedWithoutSeeingARing(history, since, at);
         boolean hasSurplus = recent.stream().map(Instance::name).distinct().count()
                 > recent.stream().mapToInt(Quorums::expected).min().orElse(0);
         boolean hasNoArbiter =
@@ -185,10 +185,16 @@ final class Quorums {
     }
 
     /** Members that have met, but still waited for their seeds, know nothing of a ring once they have reaped each other. */
-    private static boolean haveReapedBeforeAnyRingRan(History history, double since, double at) {
+    private static boolean haveReapedWithoutSeeingARing(History history, double since, double at) {
+        double firstStart = participantsBetween(history, since, at)
+                .mapToDouble(Instance::startedAt)
+                .min()
+                .orElse(0);
         return at - since >= ColdStarts.CLOCK_RATE * history.setup().reapFailedAfter()
-                && history.events(Claims.Holds.class).stream()
-                        .noneMatch(holds -> holds.at() <= since && holds.fact().token() != Claims.NO_TOKEN);
+                && Tenure.byResource(history, "").values().stream()
+                        .flatMap(List::stream)
+                        .noneMatch(tenure ->
+                                tenure.token != Claims.NO_TOKEN && tenure.from <= since && tenure.to >= firstStart);
     }
 
     private static boolean mayHaveMissedTheRing(History history, Instance newcomer) {
