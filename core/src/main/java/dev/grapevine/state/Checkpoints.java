@@ -79,6 +79,17 @@ final class Checkpoints {
         return false;
     }
 
+    /**
+     * Returns whether this replica has what a peer with this newest checkpoint has. That alone may be of a branch that lists
+     * little. So it must also have passed all that it has inherited or, as those may be lost, a later one of this cluster.
+     */
+    boolean hasCaughtUpWith(int newest) {
+        return hasPassedLowerHalf(newest)
+                && (passed.keySet().containsAll(inherited)
+                        || passed.tailMap(inherited.last(), false).values().stream()
+                                .anyMatch(later -> later.cluster() == horizon.cluster()));
+    }
+
     /** Returns the checkpoints whose versions it has yet to complete. */
     Collection<Checkpoint> awaited() {
         return awaited.values();

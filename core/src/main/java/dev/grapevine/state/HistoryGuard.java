@@ -86,7 +86,7 @@ final class HistoryGuard {
             return false;
         }
         hasHeardPeer = true;
-        if (mayLackHistory() && !stamp.isResumed() && checkpoints.hasPassedLowerHalf(stamp.newest())) {
+        if (mayLackHistory() && !stamp.isResumed() && checkpoints.hasCaughtUpWith(stamp.newest())) {
             resumedMillis = 0;
             behindMillis = 0;
         }

@@ -445,6 +445,34 @@ class SeparationTest {
             assertThat(map(node).keys()).hasSize(31).doesNotContain(deleted);
     }
 
+    /** Their own checkpoints reach the holder at once, and may be its newest. That must not hide that they lack its state. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 500, 1_000, 1_500})
+    @Tag("slow")
+    void newcomersThatHaveBegunAClusterOfTheirOwnFinishSuchASyncToo(int offsetMillis) {
+        start(ofSeconds(20));
+        for (int i = 0; i < 30; i++) map(4).put("k" + i, "x".repeat(100_000));
+        for (int i = 0; i < 12; i++) map(1 + i % 3).put("small" + i, "v"); // these arrive far apart, which leaves gaps
+        cluster.runFor(ofSeconds(5));
+        replace(0);
+        stop(1, 2, 3, 4, 5);
+        cluster.runFor(ofSeconds(90).plusMillis(offsetMillis)); // each side writes a checkpoint every two seconds
+        cluster.simulation().bandwidth(cluster.host(0), 40_000);
+        Fault partition = cluster.partition(0);
+        cluster.add();
+        cluster.add();
+        cluster.await(cluster.node(6).initialSync(ofMinutes(2)));
+        map(6).put("apart", "v");
+        cluster.runFor(ofSeconds(3));
+
+        partition.heal();
+        cluster.runFor(ofMinutes(5));
+
+        assertThat(nodesThatSetAside()).isEmpty();
+        for (int node : List.of(0, 6, 7))
+            assertThat(map(node).keys()).as("on node " + node).hasSize(45);
+    }
+
     /** The first member writes checkpoints, which its peer passes at once. That must not hide that it lags. */
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
