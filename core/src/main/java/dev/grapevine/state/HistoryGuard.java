@@ -133,7 +133,8 @@ final class HistoryGuard {
     private Lineage lineage() {
         Set<Long> passed = new TreeSet<>(checkpoints.inherited());
         passed.addAll(checkpoints.passed().keySet());
-        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, behindMillis != 0, hasData());
+        boolean isBehind = behindMillis != 0 || poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
+        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, isBehind, hasData());
     }
 
     private boolean hasData() {
@@ -154,7 +155,10 @@ final class HistoryGuard {
         } else if (!peer.canFollow(own)
                 && !peer.canJoin(own)
                 && context.members.livePeers().contains(from)) onConflict(from, own, peer);
-        if (poll != null && poll.isLost(own)) giveWay(poll.rival);
+        if (poll != null && !poll.isConceded && poll.isLost(own)) {
+            if (own.isBehind()) giveWay(poll.rival);
+            else concede(poll);
+        }
         if (!handshake.isReply()) outbox.send(from, new Handshake(lineage(), true));
     }
 
@@ -162,11 +166,26 @@ final class HistoryGuard {
         if (context.nowNanos < nextConflictNanos || peer.horizon().cluster() == 0 || peer.wasStoppedDuring(own)) return;
         if (own.horizon().cluster() == 0 || own.wasStoppedDuring(peer)) giveWay(peer);
         else if (own.isBehind() != peer.isBehind()) {
-            if (own.isBehind()) giveWay(peer);
+            if (own.isBehind() && !context.timers.isSet(ReplicaContext.Timer.ASK_RIVAL)) giveWay(peer);
         } else if (poll == null || context.nowNanos >= poll.untilNanos) {
             poll = new HistoryPoll(from, peer, context);
             for (Address member : poll.awaited()) outbox.send(member, new Handshake(lineage(), false));
         }
+    }
+
+    /**
+     * Members that list different peers can each lose a poll against the other, and would then all set their state aside. So
+     * a loser first shows itself as behind, and gives way only to a peer that does not, as in Dekker's algorithm. It waits an
+     * interval before it asks, since earlier handshakes may be on their way.
+     */
+    private void concede(HistoryPoll lost) {
+        lost.isConceded = true;
+        lost.untilNanos = context.nowNanos + context.settings.collectNanos();
+        context.schedule(ReplicaContext.Timer.ASK_RIVAL, context.nowNanos + context.settings.intervalNanos());
+    }
+
+    void askRival() {
+        if (poll != null) outbox.send(poll.rivalAddress, new Handshake(lineage(), false));
     }
 
     private void join(Lineage peer) {

@@ -10,8 +10,10 @@ final class HistoryPoll {
     // Where a third of a large cluster has the other history, one in fifty of the rest finds it the larger.
     private static final int MAX_ASKED = 32;
 
+    final Address rivalAddress;
     final Lineage rival;
-    final long untilNanos;
+    long untilNanos;
+    boolean isConceded;
     private final ReplicaContext context;
     private final List<Address> awaited = new ArrayList<>();
     private int lead; // of the rival. It and this node cancel out
@@ -19,6 +21,7 @@ final class HistoryPoll {
     private boolean winsTie;
 
     HistoryPoll(Address from, Lineage rival, ReplicaContext context) {
+        rivalAddress = from;
         this.rival = rival;
         this.context = context;
         untilNanos = context.nowNanos + context.settings.collectNanos();

@@ -27,6 +27,7 @@ final class ReplicaContext {
         COMPACT,
         CHECKPOINT,
         REQUEST_RETIRED,
+        ASK_RIVAL,
         EXPIRE_NODE_STATE,
         EXPIRE_VALUES,
         PURGE,

@@ -388,6 +388,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
                 case COMPACT -> counters.check();
 
                 case CHECKPOINT -> checkpointer.check();
+                case ASK_RIVAL -> history.askRival();
                 case REQUEST_RETIRED -> {
                     if (rounds.randomPeer() instanceof Address peer) history.requestRetired(peer);
                 }

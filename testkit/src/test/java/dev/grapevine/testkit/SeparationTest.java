@@ -473,6 +473,30 @@ class SeparationTest {
             assertThat(map(node).keys()).as("on node " + node).hasSize(45);
     }
 
+    /** The first still lists the others as live, and finds itself outnumbered. Each of them sees a tie, which the first name wins. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5, 7, 9, 11})
+    @Tag("slow")
+    void sidesThatCountDifferentMembersDoNotBothGiveWay(int secondsAllApart) {
+        start(ofSeconds(15));
+        stop(0, 1, 5);
+        for (int node : List.of(2, 3, 4)) map(node).put("by" + node, "v");
+        cluster.runFor(ofSeconds(2));
+        Fault first = cluster.partition(2);
+        cluster.pause(2);
+        cluster.runFor(ofSeconds(30));
+        Fault second = cluster.partition(3);
+        cluster.runFor(ofSeconds(secondsAllApart));
+
+        first.heal();
+        second.heal();
+        cluster.resume(2);
+        cluster.runFor(ofMinutes(1));
+
+        assertThat(nodesThatSetAside()).hasSizeBetween(1, 2);
+        for (int node : List.of(2, 3, 4)) assertThat(map(node).keys()).contains("kept");
+    }
+
     /** The first member writes checkpoints, which its peer passes at once. That must not hide that it lags. */
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
