@@ -17,7 +17,8 @@ record NodeLifecycle(Grapevine node, ConfigurableApplicationContext context, boo
     /** All beans have been created and started, so an RPC handler that is not registered now is missing. */
     @Override
     public void onApplicationEvent(ContextRefreshedEvent event) {
-        if (event.getApplicationContext() == context) ExtensionHost.of(node).setAwaitingHandlers(false);
+        if (context.equals(event.getApplicationContext()))
+            ExtensionHost.of(node).setAwaitingHandlers(false);
     }
 
     /** The first start comes with the bean's creation, so that other beans can use the node in theirs. */
