@@ -5,8 +5,10 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +21,25 @@ public final class Host {
      */
     record QueuedInput(Supplier<Input> input, @Nullable Packet packet) {}
 
+    /** A timer of the process around the machine. */
+    static final class Timer {
+        final int epoch;
+        final long dueLocalNanos;
+        final Runnable action;
+        long atNanos = Long.MAX_VALUE; // the virtual time for which it is scheduled
+
+        Timer(int epoch, long dueLocalNanos, Runnable action) {
+            this.epoch = epoch;
+            this.dueLocalNanos = dueLocalNanos;
+            this.action = action;
+        }
+    }
+
     /** The state of a host's machine. */
     public enum State {
-        /** Returns the host was added, but its machine has not started yet. */
+        /** The host was added, but its machine has not started yet. */
         WAITING,
-        /** Returns the machine is running. */
+        /** The machine is running. */
         RUNNING,
         /** The process is stalled (SIGSTOP, a long GC pause) and can detect the pause afterwards. */
         PAUSED,
@@ -41,6 +57,7 @@ public final class Host {
     final Disk disk = new Disk();
     final Traffic traffic = new Traffic();
     final ArrayDeque<QueuedInput> backlog = new ArrayDeque<>();
+    final Set<Timer> timers = new LinkedHashSet<>(); // those that are scheduled for later
     final ArrayDeque<Runnable> overdueTimers = new ArrayDeque<>(); // until the pause ends
     final ArrayDeque<Packet> blockedOutbound = new ArrayDeque<>();
     final ArrayDeque<Packet> blockedInbound = new ArrayDeque<>();

@@ -127,20 +127,35 @@ final class MachineDriver {
 
     void setTimer(Host host, long delayNanos, Runnable action) {
         long localNanos = host.suspended ? host.pausedAtLocalNanos : host.clock.localNanos(simulation.nowNanos());
-        scheduleTimer(host, host.epoch, localNanos + Math.min(delayNanos, Long.MAX_VALUE - localNanos), action);
+        scheduleTimer(
+                host,
+                new Host.Timer(host.epoch, localNanos + Math.min(delayNanos, Long.MAX_VALUE - localNanos), action));
     }
 
-    private void scheduleTimer(Host host, int epoch, long dueLocalNanos, Runnable action) {
-        long atNanos = Math.max(simulation.nowNanos(), host.clock.simNanos(dueLocalNanos));
-        if (atNanos < Long.MAX_VALUE) simulation.schedule(atNanos, () -> onTimer(host, epoch, dueLocalNanos, action));
+    private void scheduleTimer(Host host, Host.Timer timer) {
+        long atNanos = Math.max(simulation.nowNanos(), host.clock.simNanos(timer.dueLocalNanos));
+        if (atNanos >= timer.atNanos) return;
+        timer.atNanos = atNanos;
+        if (atNanos > simulation.nowNanos()) host.timers.add(timer);
+        simulation.schedule(atNanos, () -> {
+            if (timer.atNanos != atNanos) return; // it was brought forward
+            timer.atNanos = Long.MAX_VALUE;
+            host.timers.remove(timer);
+            onTimer(host, timer);
+        });
     }
 
-    private void onTimer(Host host, int epoch, long dueLocalNanos, Runnable action) {
-        if (host.epoch != epoch) action.run();
-        else if (host.state == Host.State.PAUSED)
-            host.overdueTimers.add(() -> onTimer(host, epoch, dueLocalNanos, action));
-        else if (host.clock.localNanos(simulation.nowNanos()) >= dueLocalNanos) action.run();
-        else scheduleTimer(host, epoch, dueLocalNanos, action); // the clock has stood still or slowed down
+    /** Brings forward what a faster clock makes due sooner. */
+    void onDriftChanged(Host host) {
+        scheduleTick(host);
+        for (Host.Timer timer : List.copyOf(host.timers)) if (timer.epoch == host.epoch) scheduleTimer(host, timer);
+    }
+
+    private void onTimer(Host host, Host.Timer timer) {
+        if (host.epoch != timer.epoch) timer.action.run();
+        else if (host.state == Host.State.PAUSED) host.overdueTimers.add(() -> onTimer(host, timer));
+        else if (host.clock.localNanos(simulation.nowNanos()) >= timer.dueLocalNanos) timer.action.run();
+        else scheduleTimer(host, timer); // the clock has stood still or slowed down
     }
 
     private void releaseTimers(Host host) {

@@ -298,7 +298,7 @@ public final class Simulation {
     public void drift(Host host, long ppb) {
         hostEvent(host, "drifts by " + ppb + " ppb");
         host.clock.drift(nowNanos, ppb);
-        driver.scheduleTick(host);
+        driver.onDriftChanged(host);
     }
 
     /** Returns the nanoseconds since a host's machine started, on the host's monotonic clock. */

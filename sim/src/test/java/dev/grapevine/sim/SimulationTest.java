@@ -7,7 +7,9 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -193,6 +195,23 @@ class SimulationTest {
         sim.drift(host, 100_000_000); // 10 % fast
         sim.runFor(Duration.ofSeconds(10));
         assertThat(ticks[0]).isBetween(10_999L, 11_001L);
+    }
+
+    @Test
+    void aTimerFollowsAClockThatSpeedsUpMeanwhile() {
+        Simulation sim = ToyMachine.cluster(1, 1);
+        Host host = sim.hosts().getFirst();
+        sim.runFor(Duration.ofSeconds(1));
+        sim.drift(host, -100_000_000);
+        long dueNanos = sim.machineNanos(host) + 1_000_000_000;
+        List<Long> fired = new ArrayList<>();
+        sim.after(host, Duration.ofSeconds(1), () -> fired.add(sim.machineNanos(host)));
+        sim.runFor(Duration.ofMillis(500));
+
+        sim.drift(host, 0);
+        sim.runFor(Duration.ofSeconds(2));
+
+        assertThat(fired).containsExactly(dueNanos);
     }
 
     @Test
