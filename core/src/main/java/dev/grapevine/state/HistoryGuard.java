@@ -133,8 +133,9 @@ final class HistoryGuard {
     private Lineage lineage() {
         Set<Long> passed = new TreeSet<>(checkpoints.inherited());
         passed.addAll(checkpoints.passed().keySet());
-        boolean isBehind = behindMillis != 0 || poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
-        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, isBehind, hasData());
+        boolean hasLostPoll = poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
+        return new Lineage(
+                checkpoints.horizon(), List.copyOf(passed), resumedMillis, behindMillis != 0, hasLostPoll, hasData());
     }
 
     private boolean hasData() {
@@ -155,18 +156,15 @@ final class HistoryGuard {
         } else if (!peer.canFollow(own)
                 && !peer.canJoin(own)
                 && context.members.livePeers().contains(from)) onConflict(from, own, peer);
-        if (poll != null && !poll.isConceded && poll.isLost(own)) {
-            if (own.isBehind()) giveWay(poll.rival);
-            else concede(poll);
-        }
+        if (poll != null && !poll.isConceded && poll.isLost(own)) concede(poll);
         if (!handshake.isReply()) outbox.send(from, new Handshake(lineage(), true));
     }
 
     private void onConflict(Address from, Lineage own, Lineage peer) {
         if (context.nowNanos < nextConflictNanos || peer.horizon().cluster() == 0 || peer.wasStoppedDuring(own)) return;
         if (own.horizon().cluster() == 0 || own.wasStoppedDuring(peer)) giveWay(peer);
-        else if (own.isBehind() != peer.isBehind()) {
-            if (own.isBehind() && !context.timers.isSet(ReplicaContext.Timer.ASK_RIVAL)) giveWay(peer);
+        else if (own.rank() != peer.rank()) {
+            if (own.rank() < peer.rank() && !context.timers.isSet(ReplicaContext.Timer.ASK_RIVAL)) giveWay(peer);
         } else if (poll == null || context.nowNanos >= poll.untilNanos) {
             poll = new HistoryPoll(from, peer, context);
             for (Address member : poll.awaited()) outbox.send(member, new Handshake(lineage(), false));
@@ -175,7 +173,7 @@ final class HistoryGuard {
 
     /**
      * Members that list different peers can each lose a poll against the other, and would then all set their state aside. So
-     * a loser first shows itself as behind, and gives way only to a peer that does not, as in Dekker's algorithm. It waits an
+     * a loser first lowers its rank, and gives way only to a peer that has not done so too, as in Dekker's algorithm. It waits an
      * interval before it asks, since earlier handshakes may be on their way.
      */
     private void concede(HistoryPoll lost) {

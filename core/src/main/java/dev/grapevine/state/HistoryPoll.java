@@ -11,7 +11,7 @@ final class HistoryPoll {
     private static final int MAX_ASKED = 32;
 
     final Address rivalAddress;
-    final Lineage rival;
+    private final Lineage rival;
     long untilNanos;
     boolean isConceded;
     private final ReplicaContext context;
@@ -39,7 +39,7 @@ final class HistoryPoll {
 
     void onReply(Address from, Lineage reply, Lineage own) {
         if (!awaited.remove(from)) return;
-        if (reply.isBehind() && !own.isBehind()) return; // it follows whomever it has met last
+        if (reply.rank() < own.rank()) return; // it follows whomever it has met last
         boolean isForRival = reply.sharesHistoryWith(rival);
         if (isForRival == reply.sharesHistoryWith(own)) return; // it has a third history, or none
         lead += isForRival ? 1 : -1;

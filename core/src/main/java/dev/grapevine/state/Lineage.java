@@ -10,9 +10,21 @@ import java.util.List;
  * @param passed the ids of the checkpoints that it may take as its horizon, ascending
  * @param resumedMillis see {@link HistoryGuard#resumedMillis}
  * @param isBehind whether it has yet to catch up since it started, or has had no memory for all of the state
+ * @param hasLostPoll whether it has just lost a {@link HistoryPoll}, and is about to give way
  * @param hasData whether it holds anything in the application's maps, sets or counters
  */
-record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean isBehind, boolean hasData) {
+record Lineage(
+        Horizon horizon,
+        List<Long> passed,
+        long resumedMillis,
+        boolean isBehind,
+        boolean hasLostPoll,
+        boolean hasData) {
+    /** Of two replicas that cannot merge, the one with the lower rank gives way. If they are equal, a poll lowers one. */
+    int rank() {
+        return (isBehind ? 0 : 2) + (hasLostPoll ? 0 : 1);
+    }
+
     /** Returns whether this replica has the other's horizon, or has caught up with it. */
     boolean canFollow(Lineage other) {
         return horizon.id() == other.horizon.id() || passed.contains(other.horizon.checkpoint());
@@ -62,12 +74,13 @@ record Lineage(Horizon horizon, List<Long> passed, long resumedMillis, boolean i
                 Checkpoint.visitIds(passed, f),
                 f.varint(resumedMillis, 0, Horizon.MAX_MILLIS),
                 f.flag(isBehind),
+                f.flag(hasLostPoll),
                 hasData);
     }
 
     /** Visits the optional field at the end of a handshake. Only a 1 there means that the sender has no data. */
     Lineage visitHasData(Fields f) {
         boolean isEmpty = f.hasMore(!hasData) && f.u8(1) == 1;
-        return new Lineage(horizon, passed, resumedMillis, isBehind, !isEmpty);
+        return new Lineage(horizon, passed, resumedMillis, isBehind, hasLostPoll, !isEmpty);
     }
 }

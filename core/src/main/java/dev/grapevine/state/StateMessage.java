@@ -276,7 +276,7 @@ public sealed interface StateMessage extends Encodable {
                 new TimeRequest(),
                 new TimeReply(0, false),
                 new Audit(new AuditMessage.Verify(0)),
-                new Handshake(new Lineage(Horizon.NONE, List.of(), 0, false, true), false),
+                new Handshake(new Lineage(Horizon.NONE, List.of(), 0, false, false, true), false),
                 new Stamped(Stamp.NONE, new TimeRequest()));
         private static final List<StateMessage> WRAPPED = ALL.subList(0, ALL.size() - 1);
     }

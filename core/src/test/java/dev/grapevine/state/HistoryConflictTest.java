@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.state.StateMessage.Handshake;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A newcomer stands between two sides whose histories cannot be merged, and that have not decided yet. */
 class HistoryConflictTest {
@@ -15,7 +17,11 @@ class HistoryConflictTest {
     private int handshakes;
 
     private void hear(int peer, Horizon horizon, boolean isBehind) {
-        node.receive(peer, new Handshake(new Lineage(horizon, List.of(), 0, isBehind, true), true));
+        hear(peer, horizon, isBehind, false);
+    }
+
+    private void hear(int peer, Horizon horizon, boolean isBehind, boolean hasLostPoll) {
+        node.receive(peer, new Handshake(new Lineage(horizon, List.of(), 0, isBehind, hasLostPoll, true), true));
         handshakes += node.sent(Handshake.class).size();
     }
 
@@ -34,5 +40,22 @@ class HistoryConflictTest {
         node.runFor(2 * StateCluster.SECOND);
         hear(1, FIRST, false);
         assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(FIRST);
+    }
+
+    /** Both sides have lost their sources during a sync. If both gave way, each would drop what only it has. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLoserThatIsBehindGivesWayOnlyToAPeerThatHasNotLostToo(boolean hasRivalLost) {
+        node.runFor(StateCluster.SECOND);
+        hear(1, FIRST, true);
+        for (int peer = 1; peer <= 3; peer++) hear(peer, SECOND, true);
+        node.runFor(DrivenReplica.INTERVAL);
+        assertThat(node.sent(Handshake.class))
+                .last()
+                .matches(ask -> ask.lineage().hasLostPoll(), "shows the loss");
+
+        hear(1, SECOND, true, hasRivalLost);
+
+        assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(hasRivalLost ? FIRST : SECOND);
     }
 }

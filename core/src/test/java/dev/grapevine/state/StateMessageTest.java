@@ -95,7 +95,7 @@ public class StateMessageTest {
                 new StateMessage.Stamped(new Stamp(0, -7, 5, true), new StateMessage.TimeRequest()),
                 new StateMessage.Stamped(new Stamp(3, 3, 3, false), new StateMessage.TimeRequest()),
                 new StateMessage.Handshake(
-                        new Lineage(new Horizon(1L << 56, 1L << 57, 9), List.of(1L << 58), 4, true, true), true),
+                        new Lineage(new Horizon(1L << 56, 1L << 57, 9), List.of(1L << 58), 4, true, true, true), true),
                 new StateMessage.Stable(4, List.of(new OriginVersion(1, 2, 0))));
     }
 
