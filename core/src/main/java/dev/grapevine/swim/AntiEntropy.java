@@ -46,7 +46,7 @@ final class AntiEntropy {
         // Updates in flight explain a mismatch. Wait until they should have arrived.
         long sinceChangeNanos = context.nowNanos - context.changedNanos;
         // On a starved host that takes longer, and fetching them one by one would hold up the announcements.
-        if (context.health.isShortOfCpu()
+        if (context.health.wasPausedRecently()
                 && context.health.hasHighScore()
                 && sinceChangeNanos < context.health.scale(2 * gossipIntervalNanos)
                 && context.nowNanos - Math.max(0, lastSyncNanos)
@@ -100,7 +100,7 @@ final class AntiEntropy {
 
     /** Returns whether members that are new to this node are probably known to the others, and so need no gossip. */
     boolean isBehind() {
-        return isCatchingUp() || context.health.isOverloaded() || context.health.isShortOfCpu();
+        return isCatchingUp() || context.health.isOverloaded() || context.health.wasPausedRecently();
     }
 
     /** Records that a peer's table equals ours. */

@@ -118,7 +118,7 @@ final class JoinHandler {
         boolean isRetry = !needsNewGeneration && row >= 0 && existing.generation() == joiner.generation();
         // A table for each stream would cost the seed O(N²) in a mass join: with TLS every join comes on one, and
         // so do the retries of all who wait for a starved seed.
-        boolean isStarved = context.health.isShortOfCpu() && context.hasLargeTable();
+        boolean isStarved = context.health.wasPausedRecently() && context.hasLargeTable();
         boolean isFallback = from.isStream() && !context.handshakes.usesTls() && !isStarved;
         if (needsNewGeneration)
             admitNow(joiner.withGeneration(Generations.after(existing.generation(), joiner.generation())), from);

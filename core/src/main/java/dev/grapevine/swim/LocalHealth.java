@@ -213,7 +213,7 @@ final class LocalHealth {
     }
 
     /** Returns whether this process has recently been paused or starved. */
-    boolean isShortOfCpu() {
+    boolean wasPausedRecently() {
         return isRecent(lastPauseNanos);
     }
 

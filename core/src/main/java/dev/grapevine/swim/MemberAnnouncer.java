@@ -94,7 +94,7 @@ final class MemberAnnouncer {
 
     private int fanout(Kind kind) {
         // Between busy nodes each hop takes long, so that a deep tree would cost more than the copies that it saves.
-        if (kind == Kind.JOINED && context.health.isShortOfCpu()) return SpanningTree.FANOUT;
+        if (kind == Kind.JOINED && context.health.wasPausedRecently()) return SpanningTree.FANOUT;
         return kind == Kind.JOINED_SINGLY || kind == Kind.JOINED && !context.hasLargeTable()
                 ? SpanningTree.FANOUT
                 : TCP_FANOUT;

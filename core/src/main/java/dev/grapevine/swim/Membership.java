@@ -346,7 +346,7 @@ public final class Membership {
 
     /** Returns whether this process was paused or starved within its last two probes. */
     public boolean wasPausedRecently() {
-        return context.health.isShortOfCpu();
+        return context.health.wasPausedRecently();
     }
 
     /** Returns whether this node has yet to meet a majority of its seeds, or of the peers that it had before a restart. */
