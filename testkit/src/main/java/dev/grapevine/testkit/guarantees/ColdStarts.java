@@ -55,10 +55,12 @@ final class ColdStarts {
         return history.had(since, at, Cause.UNLISTED_PODS) || !knowsReadyPods && at - since >= CLOCK_RATE * timeout;
     }
 
-    /** Returns whether a member has reported that it dropped state which was older than the history of its peers. */
-    static boolean wasSetAside(History history) {
+    /** Returns the first report that a member has dropped state which it could not merge; null for none. */
+    static @Nullable Event<MemberWorkload.Alarms> firstSetAside(History history) {
         return history.events(MemberWorkload.Alarms.class).stream()
-                .anyMatch(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE));
+                .filter(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Returns whether a disk of a later installation has arrived after this time, in a cluster that had started from an older one. */
@@ -85,6 +87,6 @@ final class ColdStarts {
     }
 
     static boolean excusesSetAside(History history, Checks checks) {
-        return Excuse.SET_ASIDE.applies(checks, wasSetAside(history));
+        return Excuse.SET_ASIDE.applies(checks, firstSetAside(history) != null);
     }
 }

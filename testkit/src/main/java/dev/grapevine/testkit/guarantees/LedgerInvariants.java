@@ -22,8 +22,10 @@ import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Setup.Option;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -34,6 +36,7 @@ final class LedgerInvariants {
             new Invariant("writes-survive", LedgerInvariants::writesSurvive),
             new Invariant("ready-means-in-sync", LedgerInvariants::readyMeansInSync),
             new Invariant("replacement-loses-nothing", LedgerInvariants::replacementLosesNothing),
+            new Invariant("one-side-keeps-its-state", LedgerInvariants::oneSideKeepsItsState),
             new Invariant("flushed-writes-survive", LedgerInvariants::flushedWritesSurvive),
             new Invariant("replication-is-true", LedgerInvariants::replicationIsTrue),
             new Invariant("failed-members-block-nobody", LedgerInvariants::failedMembersBlockNobody),
@@ -100,6 +103,27 @@ final class LedgerInvariants {
                                                 || ColdStarts.laterInstallationArrived(history, common.at()))
                                         && ColdStarts.excusesSetAside(history, checks));
             }
+    }
+
+    /** Whichever side stays has what all survivors had. A process that ends may take the winning state with it, though. */
+    private static void oneSideKeepsItsState(History history, Checks checks) {
+        Event<MemberWorkload.Alarms> first = ColdStarts.firstSetAside(history);
+        if (first == null) return;
+        if (history.instances().stream().anyMatch(ended -> !ended.isRunning() && ended.endedAt() > first.at() - 1))
+            return;
+        Map<Instance, Set<String>> had = new LinkedHashMap<>();
+        for (Instance survivor : history.running()) had.put(survivor, new TreeSet<>());
+        for (Event<Saw> saw : history.events(Saw.class))
+            if (saw.instance().isRunning())
+                had.get(saw.instance()).add(saw.fact().key());
+        for (Event<Restored> start : history.events(Restored.class))
+            if (start.instance().isRunning())
+                had.get(start.instance()).addAll(start.fact().keys());
+        for (Event<Contents> end : Contents.of(history, LedgerWorkload.LEDGER)) {
+            Set<String> common = had.get(end.instance());
+            had.values().forEach(common::retainAll);
+            requireKeys(checks, common, end.fact().entries().keySet(), end, () -> false);
+        }
     }
 
     private static void flushedWritesSurvive(History history, Checks checks) {

@@ -32,10 +32,7 @@ final class SeparationInvariants {
 
     /** Judges the first report, since one stays on a disk until an operator has dealt with it. */
     private static void shortSeparationsMerge(History history, Checks checks) {
-        Event<MemberWorkload.Alarms> first = history.events(MemberWorkload.Alarms.class).stream()
-                .filter(alarms -> alarms.fact().kinds().contains(NodeHealth.Kind.STATE_SET_ASIDE))
-                .findFirst()
-                .orElse(null);
+        Event<MemberWorkload.Alarms> first = ColdStarts.firstSetAside(history);
         double at = first == null ? history.now() : first.at();
         double apart = apartSince(history, at);
         // A member that only lags keeps its state, however long that lasts.
