@@ -13,6 +13,7 @@ import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Lifecycle;
+import dev.grapevine.testkit.history.Period;
 import dev.grapevine.testkit.history.Setup.Option;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
 
 /** Pub/sub and rumors. */
 final class TopicInvariants {
@@ -190,12 +192,12 @@ final class TopicInvariants {
         for (Event<Confirmed> confirmed : history.events(Confirmed.class))
             for (String name : confirmed.fact().live()) {
                 String message = confirmed.fact().message();
-                // A process may freeze between its node's receipt and its listener.
                 boolean hasReceived = history.instances().stream()
                         .filter(instance -> instance.name().equals(name))
                         .anyMatch(
                                 instance -> arrivals.getOrDefault(new Arrival(instance, message, false), History.NEVER)
-                                        <= confirmed.at());
+                                                <= confirmed.at()
+                                        || wasStruckDuring(instance, confirmed));
                 if (hasReceived || !failedMeanwhile(history, confirmed, name))
                     checks.require(
                             hasReceived || history.setup().has(Option.REAL_PROCESSES),
@@ -203,6 +205,14 @@ final class TopicInvariants {
                             message,
                             () -> name + " has not received " + message);
             }
+    }
+
+    /** A receipt comes from the node, so a process can be killed or frozen before its listener has run. */
+    private static boolean wasStruckDuring(Instance instance, Event<Confirmed> confirmed) {
+        return DoubleStream.concat(
+                        instance.freezes().stream().mapToDouble(Period::from),
+                        DoubleStream.of(instance.endedAt()).filter(at -> at == instance.stoppedAt()))
+                .anyMatch(at -> at >= confirmed.fact().since() && at <= confirmed.at());
     }
 
     private static boolean failedMeanwhile(History history, Event<Confirmed> confirmed, String name) {
