@@ -130,7 +130,9 @@ final class LockInvariants {
                 boolean isStuck = at < Math.min(hold.to, history.now())
                         && calls.stream()
                                 .anyMatch(call -> call.operation().lock().equals(hold.resource)
-                                        && call.failure().isPresent()
+                                        && call.failure()
+                                                .filter(failure -> !failure.is(RejectedException.class))
+                                                .isPresent()
                                         && call.endedAt() > hold.from
                                         && call.endedAt() < at);
                 checks.require(
