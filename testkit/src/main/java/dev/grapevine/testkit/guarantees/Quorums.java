@@ -242,8 +242,10 @@ final class Quorums {
         participantsBetween(history, history.lastHealthy(since), at)
                 .filter(participant -> hasStartedCutOff(history, participant, history.lastHealthy(since)))
                 .forEach(participant -> lost.add(participant.name()));
+        // A ring begins without those that have not joined, or are frozen just then.
         for (Instance participant : participants(history, since))
-            if (!MemberWorkload.hadJoined(participant, since)) lost.add(participant.name());
+            if (!MemberWorkload.hadJoined(participant, since) || !participant.wasAwake(since, since))
+                lost.add(participant.name());
         // Those that have left gracefully before have given up their votes.
         boolean hasLostOneOfTwo = participantsBetween(history, since, at)
                 .filter(instance -> lost.contains(instance.name()) && instance.endedAt() <= at)
