@@ -430,16 +430,20 @@ public final class StateStore {
                 ? SiblingLimit.mayHaveLostAWinner(before, remote, after)
                         || SiblingLimit.mayHaveLostAWinner(remote, before, after)
                 : siblingLimit.hasRoomAgain(key, after) && !after.context().equals(remote.context());
-        boolean wasDeleted = losesToCollectedDelete(key, after);
+        boolean wasDeleted = losesToListedDelete(rowId, key, before, after);
         if (wasDeleted) CoverageProbe.WRITE_LOST_TO_COLLECTED_DELETE.hit();
         if (dependsOnOrder || wasDeleted) deletesToRepeat.add(key);
         replace(rowId, key, before, wasDeleted ? new Entry(after.context(), List.of()) : after);
     }
 
-    private boolean losesToCollectedDelete(StateKey key, Entry entry) {
-        return !entry.isTombstone()
-                && Namespaces.isLww(key)
-                && checkpoints.deletedSince(key, entry.latest().nextTimestamp()) != 0;
+    /** Other replicas may have collected such a delete, and may even have forgotten it, whether or not this one has. */
+    private boolean losesToListedDelete(long rowId, StateKey key, Entry before, Entry merged) {
+        if (merged.isTombstone() || !Namespaces.isLww(key)) return false;
+        Sibling winner = merged.latest();
+        return checkpoints.deletedSince(key, winner.nextTimestamp()) != 0
+                || merged.siblings().size() > 1
+                        && collector.isDiscarded(rowId)
+                        && before.siblings().contains(winner);
     }
 
     /** Replaces a key's entry. */

@@ -66,6 +66,24 @@ class LwwMapTest {
         }
     }
 
+    /** The delete has the timestamp of a clock that was ahead. Only the writer has collected it, and has forgotten it since. */
+    @Test
+    void replicasAgreeOnAWriteThatLosesToADeleteWhichOnlySomeHaveCollected() {
+        StateStore writer = Stores.empty();
+        StateStore slow = Stores.empty();
+        writer.put(Origin.writer(1), key(1), null, Value.DELETED, 100);
+        slow.merge(key(1), writer.entryOf(key(1)));
+        slow.collector.discard(key(1));
+        writer.collect(key(1), writer.entryOf(key(1)), Entry.ABSENT);
+
+        writer.put(Origin.writer(3), key(1), null, Value.of(new byte[1]), 50);
+        slow.merge(key(1), writer.entryOf(key(1)));
+        slow.repeatDeletes(Origin.writer(2));
+        writer.merge(key(1), slow.entryOf(key(1)));
+
+        assertThat(writer.entryOf(key(1))).isEqualTo(slow.entryOf(key(1)));
+    }
+
     @Test
     void aDeleteWinsOverAnOlderWriteFromAPartitionedNodeAndIsCollectedLater() {
         StateCluster cluster = new StateCluster(5, StateCluster.settings(INTERVAL), 1);
