@@ -306,14 +306,16 @@ final class HealthInvariants {
             if (process.startedAt() <= at) latest.put(process.name(), process);
             else restarted.add(process.name());
         List<Instance> down = latest.values().stream()
-                .filter(pod -> pod.endedAt() < at - AFTERMATH && restarted.contains(pod.name()))
+                .filter(pod -> pod.endedAt() < at && restarted.contains(pod.name()))
                 .toList();
         long peers = latest.values().stream()
                 .filter(other -> other != node && other.readyAt() <= at && at < other.stoppedAt())
                 .count();
         long crashed =
                 down.stream().filter(pod -> pod.stoppedAt() == pod.endedAt()).count();
-        return kind == Kind.QUORUM_LOST ? crashed > peers : peers == 0 && !down.isEmpty();
+        return kind == Kind.QUORUM_LOST
+                ? crashed > peers
+                : peers == 0 && down.stream().anyMatch(pod -> pod.endedAt() < at - AFTERMATH);
     }
 
     /** A graceful stop cuts the long job's run short, and occurrences are skipped after a stop of all. */
