@@ -22,10 +22,8 @@ import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Setup.Option;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -111,19 +109,23 @@ final class LedgerInvariants {
         if (first == null) return;
         if (history.instances().stream().anyMatch(ended -> !ended.isRunning() && ended.endedAt() > first.at() - 1))
             return;
-        Map<Instance, Set<String>> had = new LinkedHashMap<>();
-        for (Instance survivor : history.running()) had.put(survivor, new TreeSet<>());
-        for (Event<Saw> saw : history.events(Saw.class))
-            if (saw.instance().isRunning())
-                had.get(saw.instance()).add(saw.fact().key());
-        for (Event<Restored> start : history.events(Restored.class))
-            if (start.instance().isRunning())
-                had.get(start.instance()).addAll(start.fact().keys());
+        List<Set<String>> had = history.running().stream()
+                .map(survivor -> everHad(history, survivor))
+                .toList();
         for (Event<Contents> end : Contents.of(history, LedgerWorkload.LEDGER)) {
-            Set<String> common = had.get(end.instance());
-            had.values().forEach(common::retainAll);
+            Set<String> common = new TreeSet<>(had.getFirst());
+            had.forEach(common::retainAll);
             requireKeys(checks, common, end.fact().entries().keySet(), end, () -> false);
         }
+    }
+
+    private static Set<String> everHad(History history, Instance process) {
+        Set<String> keys = new HashSet<>();
+        for (Event<Saw> saw : history.events(Saw.class))
+            if (saw.instance() == process) keys.add(saw.fact().key());
+        for (Event<Restored> start : history.events(Restored.class))
+            if (start.instance() == process) keys.addAll(start.fact().keys());
+        return keys;
     }
 
     private static void flushedWritesSurvive(History history, Checks checks) {
