@@ -42,6 +42,25 @@ class HistoryConflictTest {
         assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(FIRST);
     }
 
+    @Test
+    void aNodeWithoutItsSourceCountsAsASideOnceMaxSeparationHasPassed() {
+        long maxSeparation = StateSettings.DEFAULT_SEPARATION_NANOS;
+        node.runFor(StateCluster.SECOND);
+        hear(1, FIRST, false);
+        node.setPeers();
+
+        node.runFor(maxSeparation - StateCluster.SECOND);
+        assertThat(showsThatItIsBehind()).isTrue();
+
+        node.runFor(maxSeparation / 16); // a checkpoint is made after a 64th, and forgotten as much too late
+        assertThat(showsThatItIsBehind()).isFalse();
+    }
+
+    private boolean showsThatItIsBehind() {
+        node.receive(2, new Handshake(new Lineage(Horizon.NONE, List.of(), 0, true, false, false), false));
+        return node.sent(Handshake.class).getLast().lineage().isBehind();
+    }
+
     /** Both sides have lost their sources during a sync. If both gave way, each would drop what only it has. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
