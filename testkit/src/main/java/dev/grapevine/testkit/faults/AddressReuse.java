@@ -9,7 +9,7 @@ import dev.grapevine.testkit.history.Instance;
 /** Another application with the same cluster name and key, whose pods get the addresses of dead members. */
 public final class AddressReuse {
     /** The names of its members start with this. */
-    public static final String PREFIX = "stranger";
+    public static final String PREFIX = "foreign";
 
     private static final int MAX_NODES = 4;
 
@@ -24,22 +24,22 @@ public final class AddressReuse {
 
     private final History history;
     private final SimulatedCluster members;
-    private final SimulatedCluster strangers;
+    private final SimulatedCluster otherCluster;
 
     AddressReuse(History history, SimulatedCluster members, IpStack stack) {
         this.history = history;
         this.members = members;
-        strangers =
+        otherCluster =
                 members.startOtherCluster(1, index -> NodeBuilders.forNetwork(history.setup(), PREFIX + index, false));
-        strangers.ipStacks(index -> stack);
-        strangers.deploy(
+        otherCluster.ipStacks(index -> stack);
+        otherCluster.deploy(
                 node -> node.onMember(change -> see(node, change.member().name())));
     }
 
     /** Starts such a pod at the address of a process that has ended. Returns false if there are enough, or it is too early. */
     boolean takeAddressOf(Instance ended, int index) {
-        if (strangers.size() == MAX_NODES || history.now() - ended.endedAt() < COOLDOWN) return false;
-        members.reuseAddress(index, strangers);
+        if (otherCluster.size() == MAX_NODES || history.now() - ended.endedAt() < COOLDOWN) return false;
+        members.reuseAddress(index, otherCluster);
         return true;
     }
 
