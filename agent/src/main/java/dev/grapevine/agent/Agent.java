@@ -16,6 +16,7 @@ import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Route;
 import dev.grapevine.core.Address;
 import dev.grapevine.runtime.CertificateReloader;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.runtime.NetAddresses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -87,6 +88,7 @@ public final class Agent implements AutoCloseable, AgentControl {
         Agent agent = new Agent(NodeFactory.start(settings), settings, loader);
         try {
             agent.open(http, tls, dns);
+            ExtensionHost.of(agent.node).setAwaitingHandlers(false);
             return agent;
         } catch (IOException e) {
             agent.close();

@@ -2,6 +2,7 @@ package dev.grapevine.agent;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.TlsOptions;
+import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.runtime.HostName;
 import dev.grapevine.tls.PemTlsProvider;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.util.Objects;
 final class NodeFactory {
     private NodeFactory() {}
 
+    /** Requests wait for their handlers until the caller ends that with {@link ExtensionHost#setAwaitingHandlers}. */
     static Grapevine start(Settings settings) {
         String name = settings.getString("name");
         Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name);
@@ -22,7 +24,8 @@ final class NodeFactory {
             builder.tls(TlsOptions.of(new PemTlsProvider(
                     file(settings, "tls.ca"), file(settings, "tls.certificate"), file(settings, "tls.private-key"))));
         try {
-            return NodeOptions.naming(builder::start);
+            return NodeOptions.naming(
+                    () -> builder.start(node -> ExtensionHost.of(node).setAwaitingHandlers(true)));
         } catch (UncheckedIOException e) { // without the class of its cause
             IOException cause = Objects.requireNonNull(e.getCause());
             throw new UncheckedIOException(cause.getMessage(), cause);

@@ -9,6 +9,7 @@ import com.microsoft.playwright.Page;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
+import dev.grapevine.RpcException;
 import dev.grapevine.system.Chromium;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -129,6 +130,33 @@ class AgentIT {
                 new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), TestAgents.dnsPort(agent)));
         resolver.setTCP(tcp);
         return resolver.send(Message.newQuery(Record.newRecord(Name.fromString(name), type, DClass.IN)));
+    }
+
+    /** A member without the handler passes for one that is no agent, and so would be left out of the answer. */
+    @Test
+    void aRequestThatArrivesWhileAnAgentStartsWaitsForItsHandler(@TempDir Path directory) throws Exception {
+        Grapevine first = start("first", Map.of()).node();
+        var view = first.rpc().method("grapevine/view", Codec.BYTES, Codec.BYTES);
+        Path pipe = directory.resolve(
+                "index"); // the agent reads it after its node has started, and blocks until it is written
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        CompletableFuture<Agent> second =
+                CompletableFuture.supplyAsync(() -> start("second", Map.of("data-directory", directory.toString())));
+        await().atMost(TIMEOUT).until(() -> first.members().size() == 2);
+
+        CompletableFuture<?> request = view.request("second", new byte[0], TIMEOUT);
+        assertThat(view.request("second", new byte[0], Duration.ofSeconds(1))).failsWithin(TIMEOUT);
+        Files.writeString(pipe, "1");
+        second.join();
+
+        assertThat(request).succeedsWithin(TIMEOUT);
+        assertThat(first.rpc().method("unknown", Codec.BYTES, Codec.BYTES).request("second", new byte[0], TIMEOUT))
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .havingCause()
+                .isInstanceOfSatisfying(
+                        RpcException.class, e -> assertThat(e.reason()).isEqualTo(RpcException.Reason.NO_HANDLER));
     }
 
     @Test
