@@ -430,20 +430,27 @@ public final class StateStore {
                 ? SiblingLimit.mayHaveLostAWinner(before, remote, after)
                         || SiblingLimit.mayHaveLostAWinner(remote, before, after)
                 : siblingLimit.hasRoomAgain(key, after) && !after.context().equals(remote.context());
-        boolean wasDeleted = losesToListedDelete(rowId, key, before, after);
+        boolean wasDeleted = losesToListedDelete(key, after);
         if (wasDeleted) CoverageProbe.WRITE_LOST_TO_COLLECTED_DELETE.hit();
-        if (dependsOnOrder || wasDeleted) deletesToRepeat.add(key);
+        if (dependsOnOrder || wasDeleted || losesToCheckpointedDelete(before, after)) deletesToRepeat.add(key);
         replace(rowId, key, before, wasDeleted ? new Entry(after.context(), List.of()) : after);
     }
 
-    /** Other replicas may have collected such a delete, and may even have forgotten it, whether or not this one has. */
-    private boolean losesToListedDelete(long rowId, StateKey key, Entry before, Entry merged) {
-        if (merged.isTombstone() || !Namespaces.isLww(key)) return false;
-        Sibling winner = merged.latest();
-        return checkpoints.deletedSince(key, winner.nextTimestamp()) != 0
-                || merged.siblings().size() > 1
-                        && collector.isDiscarded(rowId)
-                        && before.siblings().contains(winner);
+    /** Other replicas may have collected such a delete, whether or not this one has. */
+    private boolean losesToListedDelete(StateKey key, Entry merged) {
+        return !merged.isTombstone()
+                && Namespaces.isLww(key)
+                && checkpoints.deletedSince(key, merged.latest().nextTimestamp()) != 0;
+    }
+
+    /**
+     * A delete that is older than a checkpoint may have been listed by one that is forgotten. The write then wins on the
+     * replicas that have collected the delete. A newer delete needs no repetition, so an ordinary race costs nothing.
+     */
+    private boolean losesToCheckpointedDelete(Entry before, Entry merged) {
+        if (merged.siblings().size() < 2 || !before.isDelete()) return false;
+        Sibling delete = before.latest();
+        return merged.latest().sameDot(delete) && delete.version() <= logs.of(delete.origin()).checkpointed;
     }
 
     /** Replaces a key's entry. */

@@ -76,11 +76,6 @@ final class TombstoneCollector {
         update(rowId, key, store.visible.table.entry(rowId).context(), true, true);
     }
 
-    /** Returns whether the whole entry waits to be collected. */
-    boolean isDiscarded(long rowId) {
-        return byRow.get(rowId) instanceof Candidate candidate && candidate.isGarbage;
-    }
-
     private void update(long rowId, StateKey key, VersionVector vector, boolean isCandidate, boolean isGarbage) {
         if (!byRow.isEmpty() && byRow.remove(rowId) instanceof Candidate old) {
             unfile(old);
@@ -140,7 +135,7 @@ final class TombstoneCollector {
         for (VersionIndex.Cursor slot = ended.slotsAfter(0); slot.next(); ) {
             long rowId = slot.rowId();
             Entry entry = store.visible.table.entry(rowId);
-            boolean isGarbage = isDiscarded(rowId);
+            boolean isGarbage = byRow.get(rowId) instanceof Candidate candidate && candidate.isGarbage;
             update(
                     rowId,
                     store.visible.table.key(rowId),

@@ -3,6 +3,7 @@ package dev.grapevine.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.TestRuns;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -66,22 +67,52 @@ class LwwMapTest {
         }
     }
 
-    /** The delete has the timestamp of a clock that was ahead. Only the writer has collected it, and has forgotten it since. */
+    /**
+     * The delete has the timestamp of a clock that was ahead. Only the writer has collected it. The checkpoint that listed it is
+     * forgotten, so the other replica has only what it would find on its disk: the delete, and a later checkpoint.
+     */
     @Test
     void replicasAgreeOnAWriteThatLosesToADeleteWhichOnlySomeHaveCollected() {
         StateStore writer = Stores.empty();
         StateStore slow = Stores.empty();
         writer.put(Origin.writer(1), key(1), null, Value.DELETED, 100);
         slow.merge(key(1), writer.entryOf(key(1)));
-        slow.collector.discard(key(1));
+        passCheckpoint(slow, VersionVector.of(Origin.writer(1), 1));
         writer.collect(key(1), writer.entryOf(key(1)), Entry.ABSENT);
 
         writer.put(Origin.writer(3), key(1), null, Value.of(new byte[1]), 50);
         slow.merge(key(1), writer.entryOf(key(1)));
         slow.repeatDeletes(Origin.writer(2));
         writer.merge(key(1), slow.entryOf(key(1)));
+        writer.repeatDeletes(Origin.writer(3));
+        slow.merge(key(1), writer.entryOf(key(1)));
 
         assertThat(writer.entryOf(key(1))).isEqualTo(slow.entryOf(key(1)));
+        assertThat(writer.entryOf(key(1)).hasValue()).isFalse();
+    }
+
+    @Test
+    void aWriteThatLosesARaceWithADeleteCausesNoFurtherUpdate() {
+        StateStore writer = Stores.empty();
+        StateStore deleter = Stores.empty();
+        deleter.put(Origin.writer(1), key(2), null, Value.of(new byte[1]), 10);
+        passCheckpoint(deleter, VersionVector.of(Origin.writer(1), 1));
+        deleter.put(Origin.writer(1), key(1), null, Value.DELETED, 100);
+        writer.put(Origin.writer(3), key(1), null, Value.of(new byte[1]), 50);
+
+        deleter.merge(key(1), writer.entryOf(key(1)));
+
+        assertThat(deleter.repeatDeletes(Origin.writer(1))).isFalse();
+    }
+
+    private static void passCheckpoint(StateStore store, VersionVector completed) {
+        store.finishReconciliation(completed, VersionVector.EMPTY);
+        VersionVector none = VersionVector.EMPTY;
+        Checkpoint checkpoint =
+                new Checkpoint(2, 1, 1, List.of(), completed, none, none, PackedDeletes.of(new TreeMap<>()));
+        store.put(Origin.writer(9), checkpoint.key(), null, checkpoint.toValue(), 0);
+        store.checkpoints.update();
+        assertThat(store.checkpoints.hasPassed(checkpoint.id())).isTrue();
     }
 
     @Test
