@@ -40,6 +40,7 @@ final class TombstoneWorkload implements Workload {
             for (int i = 0; i < LARGE_VALUES; i++) {
                 state.lwwMap("catalog", Codec.BYTES).put("item" + i, new byte[1 << 20]);
                 instance.sleep(0.05); // or the node rejects some, since they wait to be sent
+                if (!instance.isRunning()) return;
             }
         }
         int before = state.status().tombstones();
