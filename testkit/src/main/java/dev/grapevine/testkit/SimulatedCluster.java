@@ -123,7 +123,7 @@ public final class SimulatedCluster implements AutoCloseable {
         return List.copyOf(nodes);
     }
 
-    /** Returns the nodes that are up. */
+    /** Returns the nodes that are up. One that has left the cluster is up until it is closed. */
     public List<Grapevine> up() {
         return nodes.stream().filter(node -> !node.isClosed()).toList();
     }

@@ -81,7 +81,7 @@ public final class HealthReasons {
         return of(
                 Kind.STATE_SET_ASIDE,
                 "set aside " + event.entries().size() + " entries, because " + event.reason()
-                        + ": 'grapevine state set-aside' lists the values that are kept");
+                        + ": deletes that only its side had are undone, and 'grapevine state set-aside' lists the values that are kept");
     }
 
     public static Reason diverged(StateEvent.Diverged event) {
