@@ -138,7 +138,7 @@ final class Checkpointer {
         boolean isOnItsWay = checkpoints.horizon().cluster() == 0
                 ? context.isJoining || context.node().isAwaitingSeeds()
                 : context.isJoining && guard.resumedMillis() != 0;
-        if (isOnItsWay) return false;
+        if (isOnItsWay || guard.nanosSincePause() < intervalNanos()) return false;
         Checkpoint last = checkpoints.passed().get(newest);
         Horizon horizon = checkpoints.horizon();
         long lastMillis = last != null ? last.wallMillis() : Math.max(horizon.wallMillis(), horizon.foundedMillis());

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Of two sides that cannot merge, one <em>sets its state aside</em> and fetches the other's, as a newcomer does.
  */
 final class HistoryGuard {
+    private static final long NEVER = Long.MIN_VALUE / 2;
+
     private final ReplicaContext context;
     private final Checkpoints checkpoints;
     private final Outbox outbox;
@@ -35,6 +37,8 @@ final class HistoryGuard {
     private long resumedMillis;
     private long behindMillis; // when it last lacked state after a start, or for an overflow; 0 once it has caught up
     private @Nullable Address source; // the last peer that had what it lacks
+    private @Nullable Stamp target; // of the last message that showed what it lacks
+    private long pauseEndNanos = NEVER; // of the last pause that counts as a stop
     private boolean hasHeardPeer;
     private boolean isFromDisk;
     private @Nullable HistoryPoll poll;
@@ -62,8 +66,8 @@ final class HistoryGuard {
     }
 
     /**
-     * Returns when this side was started from its disks, if it has since neither caught up with a member that kept
-     * running nor made a checkpoint; otherwise 0.
+     * Returns when this side was started from its disks, or woke from a {@linkplain #onResume long pause}, if it has since
+     * neither caught up with a member that kept running nor made a checkpoint; otherwise 0.
      */
     long resumedMillis() {
         return resumedMillis;
@@ -76,6 +80,25 @@ final class HistoryGuard {
         updateStamp();
     }
 
+    /** A process that was paused or suspended for {@code maxSeparation} has not kept running, any more than one that was stopped. */
+    void onResume(long pauseNanos) {
+        if (pauseNanos < context.settings.maxSeparationNanos()
+                || checkpoints.horizon().cluster() == 0) return;
+        resumedMillis = Math.max(1, context.clock.wallMillis());
+        pauseEndNanos = context.nowNanos;
+        target = null;
+    }
+
+    /** What looked like a suspend was a step of the wall clock, which has been taken back. */
+    void onClockCorrected() {
+        if (pauseEndNanos != NEVER) resumedMillis = Math.min(resumedMillis, context.clock.wallMillis());
+    }
+
+    /** Returns the time since the last pause that counts as a stop; a very long one if there was none. */
+    long nanosSincePause() {
+        return context.nowNanos - pauseEndNanos;
+    }
+
     /** Returns whether to handle a message with this stamp. */
     boolean admits(Address from, Stamp stamp) {
         if (awaitsGeneration != null) return false;
@@ -86,15 +109,24 @@ final class HistoryGuard {
             return false;
         }
         hasHeardPeer = true;
-        if (mayLackHistory() && !stamp.isResumed() && checkpoints.hasCaughtUpWith(stamp.newest())) {
-            resumedMillis = 0;
-            behindMillis = 0;
-        }
-        if (mayLackHistory() && !stamp.isResumed()) {
+        // What waited in the buffers during a pause says nothing about its sender now.
+        boolean isCurrent = !stamp.isResumed() && nanosSincePause() >= context.settings.collectNanos();
+        if (mayLackHistory() && isCurrent) target = stamp;
+        checkCaughtUp();
+        if (mayLackHistory() && isCurrent) {
             source = from;
             noteBehind();
         } else if (from.equals(source)) source = null;
         return true;
+    }
+
+    /** The next message may be long in coming, and until then this replica would give way to any rival. */
+    private void checkCaughtUp() {
+        if (!mayLackHistory()) target = null;
+        if (target == null || !checkpoints.hasCaughtUpWith(target.newest())) return;
+        target = null;
+        resumedMillis = 0;
+        behindMillis = 0;
     }
 
     /** Returns whether this replica lacks state that it is getting from a peer just now, or has no memory for. */
@@ -188,6 +220,7 @@ final class HistoryGuard {
 
     private void join(Lineage peer) {
         resumedMillis = peer.resumedMillis();
+        target = null;
         noteBehind();
         checkpoints.inherit(peer.passed());
         setHorizon(peer.horizon());
@@ -241,7 +274,8 @@ final class HistoryGuard {
 
     private boolean hasJustStarted() {
         return (resumedMillis != 0 || checkpoints.horizon().cluster() == 0)
-                && context.nowNanos < context.settings.maxSeparationNanos();
+                && context.nowNanos < context.settings.maxSeparationNanos()
+                && pauseEndNanos == NEVER; // a suspend takes no monotonic time
     }
 
     private void setAside(Lineage peer) {
@@ -278,6 +312,7 @@ final class HistoryGuard {
      */
     void update() {
         checkpoints.update();
+        checkCaughtUp();
         if (checkpoints.horizon().cluster() == 0) {
             if (checkpoints.horizon().wallMillis() == 0 && context.store.logs.hasShared())
                 checkpoints.setHorizon(new Horizon(0, 0, Math.max(1, context.clock.wallMillis())));

@@ -89,6 +89,17 @@ class SeparationTest {
         for (int node : nodes) cluster.node(node).close();
     }
 
+    /** The node is left paused. It wakes for a moment after each third, since one long pause would count as a stop. */
+    private void pauseInThirds(int node, Duration duration) {
+        for (int i = 0; i < 3; i++) {
+            cluster.pause(node);
+            cluster.runFor(duration.dividedBy(3));
+            cluster.resume(node);
+            cluster.runFor(Duration.ofMillis(1));
+        }
+        cluster.pause(node);
+    }
+
     private void replace(int node) {
         stop(node);
         cluster.await(cluster.start(node).initialSync(ofMinutes(2)));
@@ -483,8 +494,7 @@ class SeparationTest {
         for (int node : List.of(2, 3, 4)) map(node).put("by" + node, "v");
         cluster.runFor(ofSeconds(2));
         Fault first = cluster.partition(2);
-        cluster.pause(2);
-        cluster.runFor(ofSeconds(30));
+        pauseInThirds(2, ofSeconds(30));
         Fault second = cluster.partition(3);
         cluster.runFor(ofSeconds(secondsAllApart));
 
@@ -741,6 +751,52 @@ class SeparationTest {
         assertThat(nodesThatSetAside()).containsExactly(3);
     }
 
+    /** The restarted nodes write their first checkpoint after a 64th of the separation, and the partition heals around then. */
+    @ParameterizedTest
+    @ValueSource(ints = {8_500, 9_000, 9_250, 9_500, 9_750, 10_000, 10_500})
+    @Tag("slow")
+    void theLargerSideStaysThoughItHasRestartedShortlyBefore(int millisUntilHeal) {
+        start(SEPARATION);
+        stop(5);
+        Fault partition = cluster.partition(0, 1);
+        cluster.runFor(BEYOND);
+        for (int node : List.of(2, 3, 4)) cluster.restart(node);
+        cluster.runFor(Duration.ofMillis(millisUntilHeal));
+        map(2).put("majority", "v");
+        map(0).put("minority", "v");
+
+        partition.heal();
+        cluster.runFor(ofMinutes(1));
+
+        assertThat(nodesThatSetAside()).containsExactly(0, 1);
+    }
+
+    /** Otherwise they would win by their number, although the other has all the writes since. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    void nodesThatWerePausedOrSuspendedGiveWayToOneThatKeptRunning(boolean isSuspend) {
+        start(SEPARATION);
+        stop(0, 1, 5);
+        map(2).put("stale", "v");
+        map(3).put("stale too", "v");
+        cluster.runFor(ofSeconds(15));
+        for (int node : List.of(2, 3)) {
+            if (isSuspend) cluster.simulation().suspend(cluster.host(node));
+            else cluster.pause(node);
+        }
+        cluster.runFor(ofMinutes(1)); // a paused node would still get what is sent before it is declared failed
+        for (String key : List.of("stale", "stale too", "mallory")) map(4).remove(key);
+        admins(4).remove("mallory");
+        map(4).put("meanwhile", "v");
+        cluster.runFor(BEYOND);
+
+        for (int node : List.of(2, 3)) cluster.resume(node);
+
+        assertAllHave(4, "kept", "meanwhile");
+        assertThat(nodesThatSetAside()).containsExactly(2, 3);
+    }
+
     @Test
     @Tag("slow")
     void aVolumeThatGivesWayToOlderStateGetsTheValuesWhoseDeletesItHasSetAside() {
@@ -750,9 +806,8 @@ class SeparationTest {
         admins(3).add("trent"); // so that the others keep this process's versions
         cluster.runFor(ofSeconds(2));
         Fault cut = cluster.partition(3);
-        cluster.pause(3); // so that it forgets nothing
         admins(1).remove("eve");
-        cluster.runFor(BEYOND);
+        pauseInThirds(3, BEYOND); // so that it forgets nothing
         stop(0, 1, 2, 4, 5);
 
         cut.heal();
@@ -892,8 +947,9 @@ class SeparationTest {
         stop(3, 4, 5);
         Fault partition = cluster.partition(2);
         removeMalloryAndReplacePods(2);
-        for (int days = 20; days <= 400; days += 20) {
-            cluster.simulation().setWallOffset(cluster.host(2), ofDays(days).toMillis());
+        for (int jumps = 1; jumps <= 20; jumps++) { // none is so long that it would count as a stop
+            cluster.simulation()
+                    .setWallOffset(cluster.host(2), jumps * ofMinutes(9).toMillis());
             cluster.runFor(ofSeconds(12));
         }
 
@@ -903,6 +959,24 @@ class SeparationTest {
 
         assertAllHave(0, "kept", "version");
         assertThat(nodesThatSetAside()).doesNotContain(0, 1);
+    }
+
+    /** The step looks like a long suspend, after which a side forgets nothing until it has run for a while. */
+    @Test
+    @Tag("slow")
+    void aClusterGoesOnForgettingAfterAllItsClocksWereAheadForAMoment() {
+        start(SEPARATION);
+        stop(5);
+        for (long offset : List.of(ofDays(20).toMillis(), 0L)) {
+            for (int node = 0; node < 5; node++) cluster.simulation().setWallOffset(cluster.host(node), offset);
+            cluster.runFor(ofSeconds(3));
+        }
+        admins(1).remove("mallory");
+        cluster.runFor(BEYOND);
+
+        cluster.await(cluster.start(5).initialSync());
+
+        assertThat(nodesThatSetAside()).containsExactly(5);
     }
 
     @Test
