@@ -57,9 +57,12 @@ final class Checkpointer {
         checkpoints = context.store.checkpoints;
     }
 
+    static long intervalNanos(StateSettings settings) {
+        return Math.max(settings.maxSeparationNanos() / CHECKPOINTS_PER_SEPARATION, settings.collectNanos());
+    }
+
     private long intervalNanos() {
-        return Math.max(
-                context.settings.maxSeparationNanos() / CHECKPOINTS_PER_SEPARATION, context.settings.collectNanos());
+        return intervalNanos(context.settings);
     }
 
     private long maxBytes() {
@@ -138,7 +141,7 @@ final class Checkpointer {
         boolean isOnItsWay = checkpoints.horizon().cluster() == 0
                 ? context.isJoining || context.node().isAwaitingSeeds()
                 : context.isJoining && guard.resumedMillis() != 0;
-        if (isOnItsWay || guard.nanosSincePause() < intervalNanos()) return false;
+        if (isOnItsWay) return false;
         Checkpoint last = checkpoints.passed().get(newest);
         Horizon horizon = checkpoints.horizon();
         long lastMillis = last != null ? last.wallMillis() : Math.max(horizon.wallMillis(), horizon.foundedMillis());

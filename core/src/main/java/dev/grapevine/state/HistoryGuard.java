@@ -23,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  * Of two sides that cannot merge, one <em>sets its state aside</em> and fetches the other's, as a newcomer does.
  */
 final class HistoryGuard {
-    private static final long NEVER = Long.MIN_VALUE / 2;
-
     private final ReplicaContext context;
     private final Checkpoints checkpoints;
     private final Outbox outbox;
@@ -38,7 +36,7 @@ final class HistoryGuard {
     private long behindMillis; // when it last lacked state after a start, or for an overflow; 0 once it has caught up
     private @Nullable Address source; // the last peer that had what it lacks
     private @Nullable Stamp target; // of the last message that showed what it lacks
-    private long pauseEndNanos = NEVER; // of the last pause that counts as a stop
+    private long behindUntilNanos = Long.MIN_VALUE; // after a long pause
     private boolean hasHeardPeer;
     private boolean isFromDisk;
     private @Nullable HistoryPoll poll;
@@ -66,8 +64,8 @@ final class HistoryGuard {
     }
 
     /**
-     * Returns when this side was started from its disks, or woke from a {@linkplain #onResume long pause}, if it has since
-     * neither caught up with a member that kept running nor made a checkpoint; otherwise 0.
+     * Returns when this side was started from its disks, if it has since neither caught up with a member that kept
+     * running nor made a checkpoint; otherwise 0.
      */
     long resumedMillis() {
         return resumedMillis;
@@ -80,23 +78,13 @@ final class HistoryGuard {
         updateStamp();
     }
 
-    /** A process that was paused or suspended for {@code maxSeparation} has not kept running, any more than one that was stopped. */
+    /**
+     * A process that was paused or suspended for {@code maxSeparation} must not outvote one that has kept running. It gets as long
+     * to meet that as old disks do. A step of the wall clock looks the same, so this decides only who gives way, and not whether.
+     */
     void onResume(long pauseNanos) {
-        if (pauseNanos < context.settings.maxSeparationNanos()
-                || checkpoints.horizon().cluster() == 0) return;
-        resumedMillis = Math.max(1, context.clock.wallMillis());
-        pauseEndNanos = context.nowNanos;
-        target = null;
-    }
-
-    /** What looked like a suspend was a step of the wall clock, which has been taken back. */
-    void onClockCorrected() {
-        if (pauseEndNanos != NEVER) resumedMillis = Math.min(resumedMillis, context.clock.wallMillis());
-    }
-
-    /** Returns the time since the last pause that counts as a stop; a very long one if there was none. */
-    long nanosSincePause() {
-        return context.nowNanos - pauseEndNanos;
+        if (pauseNanos >= context.settings.maxSeparationNanos())
+            behindUntilNanos = context.nowNanos + Checkpointer.intervalNanos(context.settings);
     }
 
     /** Returns whether to handle a message with this stamp. */
@@ -109,11 +97,9 @@ final class HistoryGuard {
             return false;
         }
         hasHeardPeer = true;
-        // What waited in the buffers during a pause says nothing about its sender now.
-        boolean isCurrent = !stamp.isResumed() && nanosSincePause() >= context.settings.collectNanos();
-        if (mayLackHistory() && isCurrent) target = stamp;
+        if (!stamp.isResumed()) target = stamp;
         checkCaughtUp();
-        if (mayLackHistory() && isCurrent) {
+        if (mayLackHistory() && !stamp.isResumed()) {
             source = from;
             noteBehind();
         } else if (from.equals(source)) source = null;
@@ -166,8 +152,8 @@ final class HistoryGuard {
         Set<Long> passed = new TreeSet<>(checkpoints.inherited());
         passed.addAll(checkpoints.passed().keySet());
         boolean hasLostPoll = poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
-        return new Lineage(
-                checkpoints.horizon(), List.copyOf(passed), resumedMillis, behindMillis != 0, hasLostPoll, hasData());
+        boolean isBehind = behindMillis != 0 || context.nowNanos < behindUntilNanos;
+        return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, isBehind, hasLostPoll, hasData());
     }
 
     private boolean hasData() {
@@ -274,8 +260,7 @@ final class HistoryGuard {
 
     private boolean hasJustStarted() {
         return (resumedMillis != 0 || checkpoints.horizon().cluster() == 0)
-                && context.nowNanos < context.settings.maxSeparationNanos()
-                && pauseEndNanos == NEVER; // a suspend takes no monotonic time
+                && context.nowNanos < context.settings.maxSeparationNanos();
     }
 
     private void setAside(Lineage peer) {

@@ -193,10 +193,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
         store.visible.deadlines.setTime(context.clock.wallMillis(), context.nowNanos);
         context.isJoining = node.isJoining();
         context.isColdStart = context.isJoining && node.isColdStart();
-        if (input instanceof Input.ClockJumped(long nanos)) {
-            if (nanos > 0) onResume(nanos);
-            else history.onClockCorrected();
-        }
+        if (input instanceof Input.ClockJumped(long nanos) && nanos > 0) onResume(nanos);
         if (input instanceof Input.MembershipChanged(MembershipEvent.Paused paused)) onResume(paused.pauseNanos());
         context.members.onLiveCount(node.liveMembers(), isGracefulLeave(input), context.nowNanos);
         persistIndex = effects.size();

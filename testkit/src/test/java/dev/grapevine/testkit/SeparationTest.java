@@ -947,9 +947,8 @@ class SeparationTest {
         stop(3, 4, 5);
         Fault partition = cluster.partition(2);
         removeMalloryAndReplacePods(2);
-        for (int jumps = 1; jumps <= 20; jumps++) { // none is so long that it would count as a stop
-            cluster.simulation()
-                    .setWallOffset(cluster.host(2), jumps * ofMinutes(9).toMillis());
+        for (int days = 20; days <= 400; days += 20) {
+            cluster.simulation().setWallOffset(cluster.host(2), ofDays(days).toMillis());
             cluster.runFor(ofSeconds(12));
         }
 
@@ -961,22 +960,24 @@ class SeparationTest {
         assertThat(nodesThatSetAside()).doesNotContain(0, 1);
     }
 
-    /** The step looks like a long suspend, after which a side forgets nothing until it has run for a while. */
+    /** The step looks like a long suspend. A node that had really been stopped would belong to an earlier installation. */
     @Test
     @Tag("slow")
-    void aClusterGoesOnForgettingAfterAllItsClocksWereAheadForAMoment() {
+    void aMemberWhoseClockStepsAheadStillMergesWithPodsThatHaveStartedApart() {
         start(SEPARATION);
-        stop(5);
-        for (long offset : List.of(ofDays(20).toMillis(), 0L)) {
-            for (int node = 0; node < 5; node++) cluster.simulation().setWallOffset(cluster.host(node), offset);
-            cluster.runFor(ofSeconds(3));
-        }
-        admins(1).remove("mallory");
-        cluster.runFor(BEYOND);
+        stop(0, 1, 3, 4, 5);
+        Fault partition = cluster.partition(2);
+        cluster.start(0);
+        cluster.await(cluster.node(0).initialSync(ofMinutes(2)));
+        map(0).put("meanwhile", "v");
+        cluster.runFor(ofSeconds(20));
 
-        cluster.await(cluster.start(5).initialSync());
+        cluster.simulation().setWallOffset(cluster.host(2), ofDays(20).toMillis());
+        partition.heal();
+        cluster.runFor(ofMinutes(1));
 
-        assertThat(nodesThatSetAside()).containsExactly(5);
+        assertThat(nodesThatSetAside()).isEmpty();
+        assertThat(map(0).keys()).contains("kept", "meanwhile");
     }
 
     @Test
