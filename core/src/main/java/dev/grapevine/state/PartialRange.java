@@ -26,8 +26,12 @@ final class PartialRange {
         return log.complete >= range.first() || length(range) > 0 && length(range) == log.gapDigest();
     }
 
-    /** Takes the digest from a later range. The version stays, or a newcomer would never catch up with a busy writer. */
+    /**
+     * Takes the digest from a later range. The version does not rise, or a newcomer would never catch up with a busy writer. But
+     * it falls if the peer has set its state aside, since what it no longer has may never come.
+     */
     static SequenceRange renew(SequenceRange awaited, SequenceRange latest) {
+        if (latest.first() < awaited.first()) return latest;
         return length(awaited) == 0 || length(latest) == 0
                 ? awaited
                 : new SequenceRange(awaited.source(), awaited.first(), awaited.first() + length(latest));

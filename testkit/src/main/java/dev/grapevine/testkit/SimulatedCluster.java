@@ -584,8 +584,8 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /**
      * Kills a node and gives its address to a new node of another cluster, as when a pod's IP is reused. If the killed
-     * node starts again, it has a new address. The first four nodes are seeds: without {@link #seedsByName}, the others
-     * join whoever has their addresses.
+     * node starts again, it has a new address. A node's seeds are the first three other nodes: without {@link
+     * #seedsByName}, it joins whoever has their addresses.
      *
      * @param other from {@link #startOtherCluster}
      * @return the new node, which has an address of its own if shrinking skips this fault

@@ -797,6 +797,34 @@ class SeparationTest {
         assertThat(nodesThatSetAside()).containsExactly(2, 3);
     }
 
+    /** The restarted node's initial sync has been told of the write that only the others have, before they give it up. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 5, 8})
+    @Tag("slow")
+    void aNodeGetsReadyThoughItsPeersSetAsideWhatItWaitsFor(int secondsUntilTheyWake) {
+        cluster.settings(i -> Grapevine.builder("n" + i)
+                .dataDirectory(directory.resolve("n" + i))
+                .maxSeparation(ofMinutes(2)));
+        cluster.awaitJoined();
+        stop(3, 4, 5);
+        map(0).put("shared", "v");
+        cluster.runFor(ofSeconds(15));
+        Fault partition = cluster.partition(2);
+        map(0).put("unshared", "v");
+        cluster.runFor(ofSeconds(1));
+        for (int node : List.of(0, 1)) cluster.pause(node);
+        partition.heal();
+        cluster.runFor(ofMinutes(3));
+        cluster.restart(2);
+        cluster.runFor(ofSeconds(secondsUntilTheyWake));
+
+        for (int node : List.of(0, 1)) cluster.resume(node);
+        cluster.runFor(ofMinutes(1));
+
+        assertThat(nodesThatSetAside()).containsExactly(0, 1);
+        assertThat(cluster.node(2).health().isReady()).isTrue();
+    }
+
     @Test
     @Tag("slow")
     void aVolumeThatGivesWayToOlderStateGetsTheValuesWhoseDeletesItHasSetAside() {
