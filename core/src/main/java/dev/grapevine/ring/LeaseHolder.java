@@ -305,6 +305,12 @@ final class LeaseHolder {
         return isLeased && isSettled && !awaitsVote && holdings.isReleased();
     }
 
+    /** Returns whether the table gives this node slots that their last owner has yet to hand over. */
+    boolean awaitsSlots(String self) {
+        return isLeased
+                && !ownSlots.in(table, self, weight).minus(holdings.slots()).isEmpty();
+    }
+
     OwnerTable table() {
         return table;
     }

@@ -299,7 +299,9 @@ final class LeaseOwnership implements OwnershipStrategy {
         }
         holder.advance(goal, context);
         boolean isOutside = goal.weight() != ABSENT && !holder.isLeased();
-        outages.update(holder.isLeased() ? holder.hasFailedOwner(now) : isOutside && configuration.epoch() > 0, now);
+        boolean hasOutage = holder.isLeased() ? holder.hasFailedOwner(now) : isOutside && configuration.epoch() > 0;
+        // A hand-off alone is no outage, but one that has been reported lasts until the keys have arrived.
+        outages.update(hasOutage || outages.isLong() && holder.awaitsSlots(context.selfName()), now);
         participation = participation(now);
         Invariant.check(
                 participation instanceof TakingPart || holdings.slots().isEmpty(),

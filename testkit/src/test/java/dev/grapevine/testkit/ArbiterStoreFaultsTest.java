@@ -72,6 +72,29 @@ class ArbiterStoreFaultsTest extends RingWithArbiter {
         assertKeepsItsLease(120, 1 - crashed);
     }
 
+    /** The members get their leases back with one write, but their keys only with the next, which is as slow. */
+    @ParameterizedTest
+    @CsvSource({"25", "40"})
+    @Tag("slow")
+    void aLongOutageIsReportedUntilAllKeysHaveAnOwnerAgain(int seconds) {
+        start(3, 1);
+        reachesArbiter = index -> index == 0;
+        Fault cut = cluster.partition(0);
+        cluster.eventually("it has all keys", Duration.ofMinutes(3), () -> keysOf(0) == KEYS.size());
+        reachesArbiter = index -> false;
+        cluster.eventually("it has none", Duration.ofMinutes(3), () -> keysOf(0) == 0);
+        cut.heal();
+        run(seconds);
+        writeTime = Duration.ofSeconds(9);
+        reachesArbiter = index -> true;
+
+        cluster.eventually("all keys are owned", Duration.ofMinutes(3), () -> {
+            if (keysOf(0) + keysOf(1) + keysOf(2) == KEYS.size()) return true;
+            assertThat(cluster.up()).anyMatch(node -> !node.health().reasons().isEmpty(), "reports it");
+            return false;
+        });
+    }
+
     @Test
     void aVoterThatCannotWriteAnEvictionDoesNotKeepTheLeaderWithoutALease() {
         start(2, 1);
