@@ -60,7 +60,8 @@ public interface StateBackup {
 
     /**
      * Reads and checks all of an export, waits until this node has caught up with its peers, and writes the keys. It deletes
-     * nothing, and sets a counter to its value in the input, so it can be repeated.
+     * nothing, and sets a counter to its value in the input, so it can be repeated. It does that by adding the difference, to which
+     * a change that has not reached this node yet still adds, also that of an earlier import through a node that has failed.
      *
      * @return completes when all live members have the keys. Fails as {@code LIMIT_EXCEEDED} or {@code TOO_LARGE}, with the
      *     line and before anything is written, if they do not fit; and as {@code CONFLICT} during another import on this node,

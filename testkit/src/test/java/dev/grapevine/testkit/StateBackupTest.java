@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
 import dev.grapevine.ReplicatedState;
 import dev.grapevine.StateBackup.Existing;
 import dev.grapevine.StateBackup.Imported;
@@ -135,11 +136,11 @@ class StateBackupTest {
 
     @Test
     void whatTheApplicationWritesDuringAnImportIsKept() throws IOException {
-        Stream<String> bulk = IntStream.range(0, 100).mapToObj(i -> "lww-map bulk k" + i + " " + "v".repeat(100_000));
+        Stream<String> bulk = IntStream.range(0, 100).mapToObj(i -> "lww-map bulk" + i + " k " + "v".repeat(100_000));
         String text = file(Stream.concat(bulk, Stream.of("counter c 10", "lww-map m k old"))
                 .toArray(String[]::new));
         var imported = state(0).backup().importFrom(new ByteArrayInputStream(text.getBytes(UTF_8)), Existing.KEEP);
-        cluster.runUntil(() -> state(1).status().usedBytes("bulk") > 0, ofSeconds(5));
+        cluster.runUntil(() -> state(1).status().usedBytes("bulk0") > 0, ofSeconds(5));
 
         state(1).counter("c").add(1);
         state(1).lwwMap("m", Codec.STRING).put("k", "new");
@@ -244,6 +245,40 @@ class StateBackupTest {
         assertThatThrownBy(
                         () -> cluster.await(state(0).lwwMap("m", Codec.STRING).put("25", "v")))
                 .hasMessageContaining("no room");
+    }
+
+    /** The large map has grown while it was alone. In the order of the file, the other would take the room that it needs. */
+    @Test
+    @Tag("slow")
+    void aStateThatHasFitIsRestoredWhateverTheOrderOfItsCollections() throws IOException {
+        cluster.settings(i -> Grapevine.builder("n" + i).heapBytes(64 << 20));
+        cluster.awaitJoined();
+        String value = "v".repeat(20_000);
+        for (int i = 0; i < 580; i++)
+            cluster.await(state(0).lwwMap("users", Codec.STRING).put("k" + i, value));
+        for (int i = 0; i < 125; i++)
+            cluster.await(state(0).lwwMap("config", Codec.STRING).put("k" + i, value));
+        cluster.runFor(ofSeconds(1));
+        String text = export(0);
+        stopAllAndStartEmpty();
+
+        assertThat(importText(0, text, Existing.OVERWRITE).added()).isEqualTo(705);
+    }
+
+    /** The first node's change of the counter has reached nobody when the import is repeated elsewhere. */
+    @Test
+    void repeatingAnImportCorrectsACounterThatTwoImportsHaveAddedTo() throws IOException {
+        String text = file("counter visits 100");
+        Fault partition = cluster.partition(0);
+        state(0).counter("visits").add(100);
+        state(1).counter("visits").add(100);
+        partition.heal();
+        cluster.eventually(
+                "both count", ofSeconds(30), () -> state(1).counter("visits").value() == 200);
+
+        importText(1, text, Existing.OVERWRITE);
+
+        assertThat(state(0).counter("visits").value()).isEqualTo(100);
     }
 
     @Test

@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 /** Reads and checks all of a text in the {@link ExportFormat}, in bounded memory. */
 final class ExportParser {
     private static final int MAX_LINE_BYTES = 2 * Value.MAX_BYTES + 4096; // a value in which everything is escaped
-    private static final int VALUE_OVERHEAD_BYTES = 128; // the least that a replica counts
     private static final int MAX_SHOWN_CHARS = 40;
     private static final long MAX_COUNTER = 1L << 55; // an import reaches it in steps
 
@@ -145,7 +144,7 @@ final class ExportParser {
 
     private void add(Item item) {
         Item.Content content = item.contents().getFirst();
-        usedBytes += VALUE_OVERHEAD_BYTES + item.key().name().length() + content.bytes().length;
+        usedBytes += item.usedBytes();
         if (usedBytes > limitBytes)
             throw new IllegalArgumentException(
                     "the values up to here exceed the " + limitBytes + " bytes that all collections may take");

@@ -16,7 +16,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -53,7 +55,7 @@ public final class ImportPlan {
         StateStore store = replica.store();
         long nowMillis = replica.driver().epochMillis();
         QuotaForecast forecast = new QuotaForecast(store, replica.machine().quotas());
-        for (Item given : input) {
+        for (Item given : inOrderOfFit(input)) {
             Item item = given.withoutExpired(nowMillis);
             Item current = Item.read(store, item.key());
             if (item.contents().isEmpty()) expired++;
@@ -67,6 +69,27 @@ public final class ImportPlan {
                 else overwritten++;
             }
         }
+    }
+
+    /**
+     * A collection may take only a share of the room that is free, so the order decides what fits. If any order does, this one
+     * does: it creates all collections, and then fills the largest first.
+     */
+    private static List<Item> inOrderOfFit(List<Item> input) {
+        Map<StateKey, List<Item>> byCollection = new LinkedHashMap<>();
+        for (Item item : input)
+            byCollection
+                    .computeIfAbsent(Item.collectionOf(item.key()), absent -> new ArrayList<>())
+                    .add(item);
+        List<Item> ordered = new ArrayList<>(input.size());
+        for (List<Item> items : byCollection.values()) ordered.add(items.getFirst());
+        byCollection.values().stream()
+                .map(items ->
+                        Map.entry(items.stream().mapToLong(Item::usedBytes).sum(), items))
+                .sorted(Map.Entry.comparingByKey(Comparator.reverseOrder()))
+                .forEach(sized -> ordered.addAll(
+                        sized.getValue().subList(1, sized.getValue().size())));
+        return ordered;
     }
 
     private void keep(Item item) {

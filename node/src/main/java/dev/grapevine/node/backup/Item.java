@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param line where the input has its first value; 0 if it comes from no text
  */
 record Item(StateKey key, List<Content> contents, long line) {
+    private static final int VALUE_OVERHEAD_BYTES = 128;
+
     /**
      * One value.
      *
@@ -100,5 +102,13 @@ record Item(StateKey key, List<Content> contents, long line) {
     /** Says where the input has it, as the start of an error message. */
     String where() {
         return line == 0 ? "" : "line " + line + ": ";
+    }
+
+    /** Returns the least that a replica counts for its values. */
+    long usedBytes() {
+        long bytes = 0;
+        for (Content content : contents)
+            bytes += VALUE_OVERHEAD_BYTES + key.name().length() + content.bytes().length;
+        return bytes;
     }
 }
