@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Per-node key-value state, as in Scuttlebutt or Cassandra's endpoint state: each node writes only its own map, and
- * every node can read all maps. Reads are {@linkplain ReplicatedState local}. A node's state is deleted when it leaves; a
- * crashed node's state stays until the node is reaped. The key {@code node-checks} and those that start with {@code
+ * every node can read all maps. Reads are {@linkplain ReplicatedState local}. The others delete a node's state when it leaves, until it
+ * returns with its data directory. A crashed node's state stays until the node is reaped. The key {@code node-checks} and those that start with {@code
  * service/} are reserved for the {@link ServiceRegistry}: they are not listed, and are illegal arguments. Thread-safe.
  * <pre>{@code
  * node.state().nodeState(Codec.STRING).put("role", "primary");

@@ -73,7 +73,8 @@ public interface ORSet<E> {
 
     /**
      * Lets the whole set expire, by {@linkplain #add(Object, Duration) adding} each element of the local replica again.
-     * This is no transaction, and an element that is removed before the future completes may return. Cost: O(n).
+     * This is no transaction, and an element that is removed before the future completes may return. A deadline takes 32
+     * bytes of the quota. Cost: O(n).
      *
      * @return the last write, whose replication implies that of the others; fails if any of them does
      * @throws IllegalArgumentException if {@code timeToLive} is not positive, or more than 1000 years

@@ -27,7 +27,7 @@ public interface ReplicationStatus {
 
     /**
      * Returns about how much memory the collections with this name take: for each value its size, the length of its key and 128
-     * bytes, and 160 more if it expires. A write counts once it is applied, shortly after its future completes.
+     * bytes, and 32 more if it expires. A write counts once it is applied, shortly after its future completes.
      */
     long usedBytes(String collection);
 
