@@ -134,6 +134,12 @@ public interface Driver extends AutoCloseable {
      */
     <T> T read(Supplier<T> reader);
 
+    /**
+     * Precedes a {@link #read} that must see the effects of the caller's commands. An event loop takes both in their order anyway,
+     * but a simulated machine would run only once the caller waits.
+     */
+    default void deliverCommands() {}
+
     /** Like {@link #read}, without blocking. As with {@link #submit}, the caller must bound what it submits. */
     default <T> Future<T> readAsync(Supplier<T> reader) {
         return CompletableFuture.completedFuture(read(reader));

@@ -57,6 +57,7 @@ public final class Host {
     final Disk disk = new Disk();
     final Traffic traffic = new Traffic();
     final ArrayDeque<QueuedInput> backlog = new ArrayDeque<>();
+    final ArrayDeque<Runnable> submissions = new ArrayDeque<>(); // of commands, until their event
     final Set<Timer> timers = new LinkedHashSet<>(); // those that are scheduled for later
     final ArrayDeque<Runnable> overdueTimers = new ArrayDeque<>(); // until the pause ends
     final ArrayDeque<Packet> blockedOutbound = new ArrayDeque<>();

@@ -186,6 +186,10 @@ final class MachineDriver {
         else addToBacklog(host, new Host.QueuedInput(() -> new Input.CommandReceived(id, command.get()), null));
     }
 
+    boolean isHandling() {
+        return handling;
+    }
+
     private boolean isIdle(Host host) {
         return host.state == Host.State.RUNNING
                 && host.backlog.isEmpty()

@@ -151,8 +151,21 @@ public final class Simulation {
         CommandResult result = new CommandResult();
         long id = nextCommand++;
         int epoch = host.epoch;
-        schedule(nowNanos, () -> driver.submit(host, epoch, id, command, result));
+        Runnable submission = () -> driver.submit(host, epoch, id, command, result);
+        host.submissions.add(submission);
+        schedule(nowNanos, () -> {
+            if (host.submissions.remove(submission)) submission.run();
+        });
         return result;
+    }
+
+    /**
+     * Submits a host's {@linkplain #command commands} at once, and not with a later step. A machine that is paused or busy still
+     * takes them later. Does nothing while a machine handles an input.
+     */
+    public void deliverCommands(Host host) {
+        while (!driver.isHandling() && !host.submissions.isEmpty())
+            host.submissions.remove().run();
     }
 
     /** Schedules an action, such as a fault or a check, after {@code delay}. */

@@ -206,6 +206,11 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     }
 
     @Override
+    public void deliverCommands() {
+        simulation.deliverCommands(host);
+    }
+
+    @Override
     public void checkCaller() {
         time.check();
     }

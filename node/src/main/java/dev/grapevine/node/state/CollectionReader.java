@@ -94,7 +94,9 @@ final class CollectionReader<T> {
     /** Returns a key's row. An accepted write has no versions yet, so this waits for the event loop if there is one. */
     @Nullable
     StoredRow appliedRow(String name) {
-        return accepted(name) == null ? stored.find(name) : replica.driver().read(() -> stored.find(name));
+        if (accepted(name) == null) return stored.find(name);
+        replica.driver().deliverCommands();
+        return replica.driver().read(() -> stored.find(name));
     }
 
     private @Nullable T valueOf(String name, Write write) {

@@ -225,7 +225,9 @@ public final class WriteBuffer {
 
     /** Lets the event loop take the calling thread's waiting writes, so that it can read them without having waited for them. */
     void awaitOwnWrites() {
-        if (data.bytes + control.bytes == 0 || !hasWaitingWrites.get()) return;
+        if (data.bytes + control.bytes == 0) return;
+        driver.deliverCommands(); // for any thread, since simulated code has no thread of its own
+        if (!hasWaitingWrites.get()) return;
         hasWaitingWrites.set(false);
         driver.read(() -> true);
     }
