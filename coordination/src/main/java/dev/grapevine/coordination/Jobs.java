@@ -112,8 +112,8 @@ public final class Jobs {
     }
 
     /**
-     * {@linkplain JobRun#isCancelled Cancels} the run that is under way, on whichever member, within a second. It is not retried, and
-     * the next run has a higher fencing token.
+     * {@linkplain JobRun#isCancelled Cancels} the run that is under way, on whichever member, within a second. It is not retried, also
+     * if it times out, fails or is lost meanwhile. The next run has a higher fencing token.
      *
      * @return completes when all members know of the request. Fails with a {@link RejectedException} if no run is under way
      */

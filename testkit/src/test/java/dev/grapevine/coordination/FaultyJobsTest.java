@@ -1,6 +1,7 @@
 package dev.grapevine.coordination;
 
 import static dev.grapevine.coordination.Groups.group;
+import static dev.grapevine.coordination.Groups.hang;
 import static dev.grapevine.coordination.Groups.reasons;
 import static dev.grapevine.coordination.Groups.start;
 import static java.time.Duration.ofHours;
@@ -69,17 +70,6 @@ class FaultyJobsTest {
 
     private static int indexOf(Start start) {
         return Integer.parseInt(start.member.substring("node-".length()));
-    }
-
-    /** Ignores interrupts, as a read from a socket does. */
-    private static void hang(SimulatedCluster cluster, int seconds) {
-        Duration until = cluster.now().plusSeconds(seconds);
-        while (cluster.now().compareTo(until) < 0)
-            try {
-                cluster.runFor(until.minus(cluster.now()));
-            } catch (IllegalStateException interrupted) {
-                Thread.interrupted();
-            }
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

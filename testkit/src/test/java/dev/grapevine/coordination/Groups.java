@@ -6,6 +6,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.RingOptions;
 import dev.grapevine.testkit.SimulatedCluster;
+import java.time.Duration;
 import java.util.List;
 
 /** Opens the group of the tests. */
@@ -33,6 +34,17 @@ final class Groups {
                 .flatMap(node -> node.health().reason(kind).stream())
                 .map(NodeHealth.Reason::message)
                 .toList();
+    }
+
+    /** Ignores interrupts, as a read from a socket does. */
+    static void hang(SimulatedCluster cluster, int seconds) {
+        Duration until = cluster.now().plusSeconds(seconds);
+        while (cluster.now().compareTo(until) < 0)
+            try {
+                cluster.runFor(until.minus(cluster.now()));
+            } catch (IllegalStateException interrupted) {
+                Thread.interrupted();
+            }
     }
 
     static void rollOut(SimulatedCluster cluster, int... indexes) {

@@ -34,6 +34,18 @@ public record JobControl(boolean isPaused, long resumed, long triggered, byte[] 
         return attempt.of().isTriggered() && attempt.of().scheduled() == triggered ? triggerHeaders : Headers.NONE;
     }
 
+    /**
+     * Returns whether this is the run that was cancelled, or a retry of it. The run may have ended, and its retry may have begun,
+     * before the request reached their members.
+     */
+    boolean cancels(JobRecord.Retry attempt, JobRecord record) {
+        for (JobRecord.Attempt run : record.attempts())
+            if (run.token() == cancelled && run.outcome() != JobRecord.Outcome.SKIPPED)
+                return attempt.isSameOccurrence(run.of())
+                        && attempt.number() >= run.of().number();
+        return false;
+    }
+
     JobControl withoutHeaders() {
         return new JobControl(isPaused, resumed, triggered, Headers.NONE, cancelled);
     }

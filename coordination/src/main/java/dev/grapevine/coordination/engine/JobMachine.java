@@ -100,8 +100,7 @@ public final class JobMachine {
 
     /** Asks for the lock if there is work. Called every second, since the wall clock may jump and others change the record. */
     void check() {
-        if (phase == Phase.RUNNING && table.control(name).cancelled() == lock().token)
-            cancel(JobRecord.Outcome.CANCELLED, "");
+        if (phase == Phase.RUNNING && isClaimCancelled()) cancel(JobRecord.Outcome.CANCELLED, "");
         if (phase != Phase.IDLE || !isActive()) return;
         // What the store lacked may only have been on its way there.
         needsRepair = !storeError.isEmpty() || needsRepair && table.isStoreBehind(name);
@@ -137,6 +136,12 @@ public final class JobMachine {
                 cancel(JobRecord.Outcome.LOST, "it lost its lease");
             }
         });
+    }
+
+    /** Returns whether an operator has cancelled the attempt that this member has claimed. */
+    private boolean isClaimCancelled() {
+        JobRecord claimed = JobRecord.of(version);
+        return table.control(name).cancels(claimed.attempts().getFirst().of(), claimed);
     }
 
     private boolean isActive() {
@@ -268,11 +273,12 @@ public final class JobMachine {
         JobRecord record = policy.adopt(stored, control, now, ageMillis());
         hasAnnouncedSchedule = true;
         if (record.isRunning()) {
-            record = policy.end(record, JobRecord.Outcome.LOST, "", now);
+            record = policy.end(record, JobRecord.Outcome.LOST, "", now, control);
             CoverageProbe.JOB_RUN_LOST.hit();
             JobRecord.Attempt lost = record.attempts().getFirst();
             listener.onOutcome(lost, lost.durationMillis() * NANOS_PER_MILLI);
         }
+        record = policy.dropCancelledRetry(record, control, now);
         if (stored.next() <= record.cursor() && (control.isPaused() || stored.next() <= control.resumed()))
             record = skip(record, stored.next(), "it was paused", now);
         if (control.isPaused()) return record;
@@ -311,12 +317,12 @@ public final class JobMachine {
     private void run(JobRecord.Attempt attempt, JobControl control) {
         Invariant.check(phase == Phase.CLAIMING, "a task starts only after the store and all members have its claim");
         phase = Phase.RUNNING;
-        if (!mayStart()) {
-            finish(unclaimed);
-            return;
-        }
         cancelled = null;
         runNanos = group.nowNanos;
+        if (!mayStart() || isClaimCancelled()) {
+            onTaskSkipped(lock().token);
+            return;
+        }
         if (policy.timeout() != Long.MAX_VALUE) group.after(policy.timeout() * NANOS_PER_MILLI, timeOut);
         listener.onStart(attempt, lock(), control.headersFor(attempt));
     }
@@ -339,10 +345,11 @@ public final class JobMachine {
         return phase == Phase.RUNNING && lock().token == token;
     }
 
-    /** Withdraws the claim of an attempt that has not begun, since its lease had ended. */
+    /** Withdraws the claim of an attempt that has not begun, so that it is made again, unless it was cancelled or has timed out. */
     public void onTaskSkipped(long token) {
         if (!isRunning(token)) return;
-        if (cancelled == null || cancelled.outcome == JobRecord.Outcome.LOST) finish(unclaimed);
+        if (isClaimCancelled()) onTaskEnded(token, JobRecord.Outcome.CANCELLED, "");
+        else if (cancelled == null || cancelled.outcome == JobRecord.Outcome.LOST) finish(unclaimed);
         else onTaskEnded(token, cancelled.outcome, "");
     }
 
@@ -354,7 +361,8 @@ public final class JobMachine {
                 claimed,
                 cancelled == null ? outcome : cancelled.outcome,
                 cancelled == null || cancelled.reason.isEmpty() ? error : cancelled.reason,
-                claimed.attempts().getFirst().started() + (group.nowNanos - readNanos) / NANOS_PER_MILLI);
+                claimed.attempts().getFirst().started() + (group.nowNanos - readNanos) / NANOS_PER_MILLI,
+                table.control(name));
         listener.onOutcome(ended.attempts().getFirst(), group.nowNanos - runNanos);
         finish(ended);
     }

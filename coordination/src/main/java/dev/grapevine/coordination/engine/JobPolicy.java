@@ -58,7 +58,8 @@ public record JobPolicy(
         return !record.exists()
                 || record.isRunning()
                 || control.triggered() > record.triggered()
-                || cursor(record, control, now) != record.cursor();
+                || cursor(record, control, now) != record.cursor()
+                || record.retries().stream().anyMatch(retry -> control.cancels(retry, record));
     }
 
     private static long cursor(JobRecord record, JobControl control, long now) {
@@ -152,11 +153,28 @@ public record JobPolicy(
         return started.retries().size() < record.retries().size();
     }
 
-    /** Ends the running attempt, and plans its retry. An operator who cancels a run wants none. */
-    JobRecord end(JobRecord record, Outcome outcome, String error, long now) {
+    /** Drops the retry of a run that had ended when its cancellation arrived. The outcome of that run is then final. */
+    JobRecord dropCancelledRetry(JobRecord record, JobControl control, long now) {
+        List<Retry> retries = new ArrayList<>(record.retries());
+        for (Retry retry : record.retries())
+            if (control.cancels(retry, record)) {
+                retries.remove(retry);
+                Attempt last = record.attempts().stream()
+                        .filter(attempt -> attempt.of().isSameOccurrence(retry))
+                        .findFirst()
+                        .orElseThrow();
+                return record(record.cursor(), record.triggered(), retries, record.attempts(), record)
+                        .withFinalOutcome(last, now);
+            }
+        return record;
+    }
+
+    /** Ends the running attempt, and plans its retry. An operator who cancels a run wants none, whatever else has stopped it. */
+    JobRecord end(JobRecord record, Outcome ofRun, String error, long now, JobControl control) {
         List<Attempt> attempts = new ArrayList<>(record.attempts());
         Attempt ended = attempts.getFirst();
         Retry of = ended.of();
+        Outcome outcome = ofRun != Outcome.SUCCEEDED && control.cancels(of, record) ? Outcome.CANCELLED : ofRun;
         attempts.set(
                 0,
                 new Attempt(

@@ -63,6 +63,10 @@ public record JobRecord(
     public record Retry(long scheduled, boolean isTriggered, int number, long due) implements Encodable {
         private static final Retry PROTOTYPE = new Retry(0, false, 1, 0);
 
+        boolean isSameOccurrence(Retry other) {
+            return scheduled == other.scheduled && isTriggered == other.isTriggered;
+        }
+
         @Override
         public Retry visitFields(Fields f) {
             return new Retry(
@@ -122,7 +126,10 @@ public record JobRecord(
 
     /** Returns a copy whose latest attempt is the last final outcome. */
     JobRecord withFinalOutcome(long now) {
-        Attempt last = attempts.getFirst();
+        return withFinalOutcome(attempts.getFirst(), now);
+    }
+
+    JobRecord withFinalOutcome(Attempt last, long now) {
         return last.outcome == Outcome.SUCCEEDED
                 ? new JobRecord(schedule, cursor, next, triggered, retries, attempts, "", lastFailed)
                 : new JobRecord(schedule, cursor, next, triggered, retries, attempts, last.describe(), now);
