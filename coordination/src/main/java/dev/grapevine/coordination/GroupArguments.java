@@ -16,6 +16,11 @@ final class GroupArguments {
         return name;
     }
 
+    static String jobName(String name) {
+        Wire.checkName("job name", name, GroupMachine.MAX_JOB_NAME_BYTES);
+        return name;
+    }
+
     /** Returns the nanoseconds, at most {@link Long#MAX_VALUE}. */
     static long positive(String what, Duration time) {
         if (!Objects.requireNonNull(time, what).isPositive())

@@ -53,11 +53,11 @@ public final class Jobs {
      * Lets this member run a job. A new job begins with its next occurrence, and a known one goes on where it was. While members have
      * different schedules for it, as in a rollout, each runs the occurrences of its own.
      *
-     * @param name 1 to 1024 bytes of UTF-8
+     * @param name 1 to 253 bytes of UTF-8
      * @throws RejectedException if this member has a job of that name, has 4,096 jobs, or is leaving
      */
     public synchronized Job schedule(String name, Schedule schedule, JobOptions options, Job.Task task) {
-        GroupArguments.name("job name", name);
+        GroupArguments.jobName(name);
         Objects.requireNonNull(schedule, "schedule must not be null");
         Objects.requireNonNull(options, "options must not be null");
         Objects.requireNonNull(task, "task must not be null");
@@ -95,7 +95,7 @@ public final class Jobs {
                 .spans()
                 .send(
                         Operation.Kind.JOB_TRIGGER,
-                        GroupArguments.name("job name", job),
+                        GroupArguments.jobName(job),
                         Map.of(),
                         Map.of(),
                         headers -> control(job, JobControl.Action.TRIGGER, headers));
@@ -123,8 +123,8 @@ public final class Jobs {
 
     private CompletableFuture<Void> control(String job, JobControl.Action action, byte[] headers) {
         runner.requireExclusive("jobs");
-        Call<Void> call = new Call<>(
-                runner, action.name().toLowerCase(Locale.ROOT) + " job", GroupArguments.name("job name", job));
+        Call<Void> call =
+                new Call<>(runner, action.name().toLowerCase(Locale.ROOT) + " job", GroupArguments.jobName(job));
         return call.start(machine -> machine.jobs()
                 .control(
                         job,

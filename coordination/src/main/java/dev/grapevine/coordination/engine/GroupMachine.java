@@ -14,8 +14,11 @@ import java.util.List;
  * block.
  */
 public final class GroupMachine {
-    /** The longest name of a lock or a job, in UTF-8. */
+    /** The longest name of a lock or a rate limiter, in UTF-8. */
     public static final int MAX_NAME_BYTES = 1_024;
+
+    /** The longest name of a job. With one of the {@link Keys} before it, it is a key of replicated state, which has 255 bytes. */
+    public static final int MAX_JOB_NAME_BYTES = 253;
 
     /** For how long a lock waits for code that has been told to stop. */
     public static final long CANCELLATION_GRACE_NANOS = 10_000_000_000L;
