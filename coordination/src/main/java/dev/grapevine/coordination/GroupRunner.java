@@ -193,4 +193,9 @@ final class GroupRunner implements GroupMachine.Output {
     public void endEpoch(long epoch) {
         later(() -> driver.post(new RingCommand.EndEpoch(ring.name(), epoch)));
     }
+
+    @Override
+    public void releaseSession(long session) {
+        later(() -> driver.post(new RingCommand.SessionReleased(ring.name(), session)));
+    }
 }

@@ -12,6 +12,8 @@ import java.util.List;
  * @param voters the members that vote
  * @param absentVoters the voters that are no members, since they have lost their entries
  * @param session identifies this node's lease for as long as that has had no gap; 0 without a lease
+ * @param revokedSession a session that has ended because this node has dropped the ring's tag. The node stays a member until a
+ *     {@link RingCommand.SessionReleased} confirms it; 0 for none
  */
 public record GroupView(
         long epoch,
@@ -20,7 +22,8 @@ public record GroupView(
         OwnerTable owners,
         List<String> voters,
         List<String> absentVoters,
-        long session) {
+        long session,
+        long revokedSession) {
     /** What the name of a group's ring begins with. */
     public static final String RING_PREFIX = "grapevine/group/";
 
@@ -29,7 +32,7 @@ public record GroupView(
 
     /** The view of a node that knows no configuration. */
     public static final GroupView NONE =
-            new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, List.of(), List.of(), 0);
+            new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, List.of(), List.of(), 0, 0);
 
     /** Returns whether a majority of the voters are members. Any two such epochs with the same voters share a member. */
     public boolean hasMajority() {
@@ -38,6 +41,11 @@ public record GroupView(
 
     /** Returns this view after the lease has ended. */
     public GroupView withoutSession() {
-        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0);
+        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, revokedSession);
+    }
+
+    /** Returns this view while the holders of that session are stopping. */
+    GroupView revoking(long ended) {
+        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, ended);
     }
 }

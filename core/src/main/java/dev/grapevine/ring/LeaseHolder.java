@@ -157,6 +157,11 @@ final class LeaseHolder {
         epochToEnd = epoch;
     }
 
+    /** Ends the session, but not the lease. The next {@link #advance} may begin another. */
+    void endSession() {
+        session = 0;
+    }
+
     private List<Entry> owners() {
         return configuration.entries().stream()
                 .filter(other -> other.weight() > 0)
@@ -323,7 +328,7 @@ final class LeaseHolder {
             voters = voterNames(voter -> configuration.entry(voter.id()) != null);
             absentVoters = voterNames(voter -> configuration.entry(voter.id()) == null);
         }
-        return new GroupView(configuration.epoch(), members, tree, table, voters, absentVoters, session);
+        return new GroupView(configuration.epoch(), members, tree, table, voters, absentVoters, session, 0);
     }
 
     private List<String> voterNames(Predicate<Configuration.Process> filter) {

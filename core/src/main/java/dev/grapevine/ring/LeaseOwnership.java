@@ -120,6 +120,11 @@ final class LeaseOwnership implements OwnershipStrategy {
     }
 
     @Override
+    public void endSession() {
+        holder.endSession();
+    }
+
+    @Override
     public void onMessage(Address from, RingMessage.Body message, RingContext context) {
         holder.checkLease(context);
         switch (message) {

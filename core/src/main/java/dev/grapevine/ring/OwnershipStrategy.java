@@ -33,6 +33,9 @@ sealed interface OwnershipStrategy permits LeaseOwnership, ClaimOwnership {
     /** See {@link RingCommand.EndEpoch}. */
     default void endEpoch(long epoch) {}
 
+    /** Ends the present {@link GroupView#session} for good, although the lease goes on. */
+    default void endSession() {}
+
     /** Returns why the arbiter does not work; null if it does, or this node does not need it. */
     default @Nullable String arbiterFailure() {
         return null;

@@ -11,6 +11,9 @@ public sealed interface RingCommand extends Command {
     /** Confirms that all work on the slots of this {@link RingEvent.Changed#revocation}, and of earlier ones, is over. */
     record Released(String ring, long revocation) implements RingCommand {}
 
+    /** Confirms that all locks of this {@link GroupView#revokedSession} are released. */
+    record SessionReleased(String ring, long session) implements RingCommand {}
+
     /**
      * Gives up all keys and votes for good. Completes when the other members can do without this node, or when waiting
      * for them is pointless. It waits for {@link Released} without a limit.

@@ -40,6 +40,7 @@ final class RingInstance {
     private boolean isSuppressed;
     private boolean isUnsteady;
     private boolean isDraining;
+    private long revokedSession; // whose holders the group still waits for; 0 for none
     private GroupView publishedGroup = GroupView.NONE;
     private RingEvent.@Nullable Changed published;
     private Deadline publishedUntil = Deadline.PAST;
@@ -69,6 +70,13 @@ final class RingInstance {
     void drain() {
         isDraining = true;
         self = null;
+    }
+
+    void onSessionReleased(long session) {
+        if (session != revokedSession) return;
+        revokedSession = 0;
+        self = null;
+        onAnnouncement();
     }
 
     boolean isGroup() {
@@ -107,8 +115,14 @@ final class RingInstance {
         isUnsteady = damping.isUnsteady(context.nowNanos());
         if (self != context.node().self() || isSuppressed != wasSuppressed) {
             self = context.node().self();
-            boolean takesPart = !isLeaving && settings.includes(self);
-            int weight = isSuppressed || isDraining ? 0 : RingMembers.weight(self);
+            boolean hasTag = settings.includes(self);
+            if (!hasTag && publishedGroup.session() != 0) {
+                revokedSession = publishedGroup.session();
+                ownership.endSession();
+            }
+            // As in a graceful leave, the entry keeps the next holders waiting until those of this node have stopped.
+            boolean takesPart = revokedSession != 0 || !isLeaving && hasTag;
+            int weight = isSuppressed || isDraining || revokedSession != 0 ? 0 : RingMembers.weight(self);
             goal = new Goal(takesPart ? weight : OwnershipStrategy.ABSENT, settings.expected());
             onAnnouncement();
         }
@@ -124,6 +138,10 @@ final class RingInstance {
 
     private void publishGroup(Consumer<Event> events) {
         GroupView view = ownership.groupView();
+        if (revokedSession != 0) {
+            if (view.session() == 0) onSessionReleased(revokedSession); // nobody waits for a node that is cut off
+            view = view.revoking(revokedSession);
+        }
         if (!view.equals(publishedGroup)) events.accept(new RingEvent.GroupChanged(name, view));
         publishedGroup = view;
     }

@@ -97,6 +97,10 @@ public final class RingProtocol implements Protocol<RingMessage, RingCommand> {
                 RingInstance ring = rings.get(RingMembers.idOf(name));
                 if (ring != null) ring.holdings.onReleased(revocation);
             }
+            case RingCommand.SessionReleased(String name, long session) -> {
+                RingInstance ring = rings.get(RingMembers.idOf(name));
+                if (ring != null) ring.onSessionReleased(session);
+            }
             case RingCommand.ArbiterResult result -> {
                 RingInstance ring = rings.get(RingMembers.idOf(result.ring()));
                 if (ring != null) ring.ownership.onArbiterResult(result, node.nowNanos());

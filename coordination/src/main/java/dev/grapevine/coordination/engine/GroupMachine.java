@@ -34,6 +34,9 @@ public final class GroupMachine {
 
         /** Asks the ring for a new epoch. */
         void endEpoch(long epoch);
+
+        /** Tells the ring that the holders of its {@link GroupView#revokedSession} have stopped. */
+        void releaseSession(long session);
     }
 
     private final Group group;
@@ -50,6 +53,7 @@ public final class GroupMachine {
     private final OutageSeries stalls = new OutageSeries(); // across epochs, each of which begins its waits anew
     private List<String> lastSilent = List.of();
     private long endEpochNanos;
+    private long releasedSession;
 
     /** Creates the machine. The salt need only be hard to guess from outside. */
     public GroupMachine(String self, long heapBytes, Limits sizes, long salt, JobStore store, Output output) {
@@ -253,6 +257,10 @@ public final class GroupMachine {
         if (lockTable.needsNewEpoch() && group.nowNanos >= endEpochNanos) {
             endEpochNanos = group.nowNanos + SECOND_NANOS / 4;
             output.endEpoch(group.view.epoch());
+        }
+        if (group.view.revokedSession() > releasedSession && !locks.hasHolds()) {
+            releasedSession = group.view.revokedSession();
+            output.releaseSession(releasedSession);
         }
         direct.flush(output::call);
         long nextNanos = Math.min(group.timers.nextDeadlineNanos(), group.barrier.nextDeadlineNanos());

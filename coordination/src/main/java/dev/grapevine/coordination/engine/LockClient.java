@@ -248,6 +248,11 @@ public final class LockClient {
         List.copyOf(acquisitions.values()).forEach(LockClient::lose);
     }
 
+    /** Returns whether this node has a lock that it has not released, also one that is lost. */
+    boolean hasHolds() {
+        return acquisitions.values().stream().anyMatch(acquisition -> acquisition.state != State.WAITING);
+    }
+
     /** Returns whether this node neither holds nor waits for a lock. */
     public boolean isIdle() {
         return acquisitions.isEmpty();

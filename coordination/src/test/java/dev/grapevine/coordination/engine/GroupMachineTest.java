@@ -36,7 +36,8 @@ class GroupMachineTest {
                 new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
                 List.of("a", peer),
                 List.of(),
-                1);
+                1,
+                0);
     }
 
     private record Peer(String name, long id, int zone, long since) implements MemberTree.Peer {}
@@ -69,6 +70,9 @@ class GroupMachineTest {
 
         @Override
         public void endEpoch(long epoch) {}
+
+        @Override
+        public void releaseSession(long session) {}
     }
 
     private static GroupMachine machine() {
