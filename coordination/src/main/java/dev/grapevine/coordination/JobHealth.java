@@ -26,7 +26,9 @@ record JobHealth(String name, JobOptions options, JobMachine machine, JobTable t
         JobRecord record = table.record(name);
         long stallMillis = GroupHealth.STALL.toMillis();
         long overdueMillis = table.overdueMillis(machine);
-        if (overdueMillis > Math.max(stallMillis, options.misfireThreshold().toMillis()))
+        if (!machine.isCopyStale()
+                && overdueMillis
+                        > Math.max(stallMillis, options.misfireThreshold().toMillis()))
             reasons.add(reason(
                     Kind.JOB_OVERDUE,
                     "has been due for " + overdueMillis / 1_000 + " s: "
@@ -42,7 +44,7 @@ record JobHealth(String name, JobOptions options, JobMachine machine, JobTable t
                     Kind.JOB_STUCK,
                     "has gone on without runs here that ignore their cancellation (" + abandoned
                             + "): take a thread dump, and end what they wait for or restart the process"));
-        if (table.control(name).isPaused()) return reasons;
+        if (machine.isCopyStale() || table.control(name).isPaused()) return reasons;
         if (table.aheadMillis(machine) > stallMillis)
             reasons.add(
                     reason(

@@ -38,6 +38,11 @@ final class ReplicatedJobStore implements JobStore {
     }
 
     @Override
+    public boolean isReplicated() {
+        return true;
+    }
+
+    @Override
     public Register get(String key) {
         try {
             return map.get(key).filter(register -> register.key().equals(key)).orElseGet(() -> Register.absent(key));

@@ -14,6 +14,7 @@ import java.util.List;
  * @param session identifies this node's lease for as long as that has had no gap; 0 without a lease
  * @param revokedSession a session that has ended because this node has dropped the ring's tag. The node stays a member until a
  *     {@link RingCommand.SessionReleased} confirms it; 0 for none
+ * @param lacksTag whether this node stays out of the group for that reason, and not through a fault
  */
 public record GroupView(
         long epoch,
@@ -23,7 +24,8 @@ public record GroupView(
         List<String> voters,
         List<String> absentVoters,
         long session,
-        long revokedSession) {
+        long revokedSession,
+        boolean lacksTag) {
     /** What the name of a group's ring begins with. */
     public static final String RING_PREFIX = "grapevine/group/";
 
@@ -32,7 +34,7 @@ public record GroupView(
 
     /** The view of a node that knows no configuration. */
     public static final GroupView NONE =
-            new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, List.of(), List.of(), 0, 0);
+            new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, List.of(), List.of(), 0, 0, false);
 
     /** Returns whether a majority of the voters are members. Any two such epochs with the same voters share a member. */
     public boolean hasMajority() {
@@ -41,11 +43,15 @@ public record GroupView(
 
     /** Returns this view after the lease has ended. */
     public GroupView withoutSession() {
-        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, revokedSession);
+        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, revokedSession, lacksTag);
     }
 
     /** Returns this view while the holders of that session are stopping. */
     GroupView revoking(long ended) {
-        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, ended);
+        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, ended, lacksTag);
+    }
+
+    GroupView withoutTag() {
+        return new GroupView(epoch, members, tree, owners, voters, absentVoters, session, revokedSession, true);
     }
 }

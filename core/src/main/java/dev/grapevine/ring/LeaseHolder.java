@@ -328,7 +328,7 @@ final class LeaseHolder {
             voters = voterNames(voter -> configuration.entry(voter.id()) != null);
             absentVoters = voterNames(voter -> configuration.entry(voter.id()) == null);
         }
-        return new GroupView(configuration.epoch(), members, tree, table, voters, absentVoters, session, 0);
+        return new GroupView(configuration.epoch(), members, tree, table, voters, absentVoters, session, 0, false);
     }
 
     private List<String> voterNames(Predicate<Configuration.Process> filter) {

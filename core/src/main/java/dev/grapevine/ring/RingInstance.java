@@ -36,6 +36,7 @@ final class RingInstance {
     private long readNanos;
     private @Nullable Member self; // the record that the goal was derived from
     private Goal goal = new Goal(OwnershipStrategy.ABSENT, 0);
+    private boolean hasTag;
     private boolean isLeaving;
     private boolean isSuppressed;
     private boolean isUnsteady;
@@ -115,7 +116,7 @@ final class RingInstance {
         isUnsteady = damping.isUnsteady(context.nowNanos());
         if (self != context.node().self() || isSuppressed != wasSuppressed) {
             self = context.node().self();
-            boolean hasTag = settings.includes(self);
+            hasTag = settings.includes(self);
             if (!hasTag && publishedGroup.session() != 0) {
                 revokedSession = publishedGroup.session();
                 ownership.endSession();
@@ -142,6 +143,7 @@ final class RingInstance {
             if (view.session() == 0) onSessionReleased(revokedSession); // nobody waits for a node that is cut off
             view = view.revoking(revokedSession);
         }
+        if (!hasTag) view = view.withoutTag();
         if (!view.equals(publishedGroup)) events.accept(new RingEvent.GroupChanged(name, view));
         publishedGroup = view;
     }

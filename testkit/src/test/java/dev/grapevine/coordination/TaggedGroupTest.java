@@ -1,10 +1,12 @@
 package dev.grapevine.coordination;
 
 import static dev.grapevine.coordination.Groups.hang;
+import static dev.grapevine.coordination.Groups.reasons;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.NodeHealth.Kind;
 import dev.grapevine.RingOptions;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.InMemoryArbiter;
@@ -133,5 +135,51 @@ class TaggedGroupTest {
         cluster.runFor(ofSeconds(10));
 
         assertThat(events).startsWith("began", "stopped", "next");
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 1)
+    void aNodeThatGetsNoRecordsReportsNoJobAsOverdueAlsoWhileItJoins(SimulatedCluster cluster) {
+        useArbiter(cluster);
+        start(cluster, Map.of());
+        for (int i = 0; i < 4; i++) group(cluster, i).jobs().schedule("j", EVERY_SECOND, run -> {});
+
+        cluster.runFor(ofSeconds(70));
+        assertThat(reasons(cluster, Kind.JOB_OVERDUE)).isEmpty();
+
+        cluster.node(3).setTags(WORKER);
+        for (int second = 0; second < 5; second++) {
+            cluster.runFor(ofSeconds(1));
+            assertThat(reasons(cluster, Kind.JOB_OVERDUE)).isEmpty();
+        }
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 1)
+    void aNodeReportsAFailingJobOnlyWhileItGetsItsRecord(SimulatedCluster cluster) {
+        useArbiter(cluster);
+        start(cluster, WORKER);
+        for (int i = 0; i < 4; i++)
+            group(cluster, i).jobs().schedule("j", EVERY_SECOND, run -> {
+                throw new IllegalStateException("no connection");
+            });
+        cluster.runFor(ofSeconds(5));
+        assertThat(reasons(cluster, Kind.JOB_FAILING)).hasSize(4);
+
+        cluster.node(3).setTags(Map.of());
+        cluster.runFor(ofSeconds(5));
+        assertThat(reasons(cluster, Kind.JOB_FAILING)).hasSize(3);
+
+        cluster.node(3).setTags(WORKER);
+        cluster.runFor(ofSeconds(10));
+        assertThat(reasons(cluster, Kind.JOB_FAILING)).hasSize(4);
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 1)
+    void withoutAnArbiterANodeWithoutTheTagReportsAJobThatNobodyRuns(SimulatedCluster cluster) {
+        start(cluster, Map.of());
+        group(cluster, 3).jobs().schedule("j", EVERY_SECOND, run -> {});
+
+        cluster.runFor(ofSeconds(70));
+
+        assertThat(reasons(cluster, Kind.JOB_OVERDUE)).hasSize(1);
     }
 }

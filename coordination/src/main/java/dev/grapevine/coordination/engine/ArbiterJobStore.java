@@ -55,6 +55,11 @@ public final class ArbiterJobStore implements JobStore {
     }
 
     @Override
+    public boolean isReplicated() {
+        return false;
+    }
+
+    @Override
     public Register get(String key) {
         return seen.getOrDefault(key, Register.absent(key));
     }

@@ -78,6 +78,7 @@ public final class JobMachine {
     private long notBeforeNanos;
     private long loadedSession;
     private long loadNanos; // the earliest time for the next try
+    private boolean isCopyStale;
     private boolean needsRepair;
     private String storeError = "";
     private int pendingWrites;
@@ -100,6 +101,7 @@ public final class JobMachine {
 
     /** Asks for the lock if there is work. Called every second, since the wall clock may jump and others change the record. */
     void check() {
+        isCopyStale |= group.view.lacksTag() && !table.store.isReplicated();
         if (phase == Phase.RUNNING && isClaimCancelled()) cancel(JobRecord.Outcome.CANCELLED, "");
         if (phase != Phase.IDLE || !isActive()) return;
         // What the store lacked may only have been on its way there.
@@ -173,6 +175,7 @@ public final class JobMachine {
         Runnable onDone = () -> {
             phase = Phase.IDLE;
             loadedSession = session;
+            isCopyStale = false;
             needsRepair = false;
             storeError = "";
             check();
@@ -198,6 +201,11 @@ public final class JobMachine {
     /** Returns why the store keeps this member from running the job; empty if it does not. */
     public String storeError() {
         return group.hasLease() ? storeError : "";
+    }
+
+    /** Returns whether this node has stayed out of the group, where no writes reach it, and has not loaded the record since. */
+    public boolean isCopyStale() {
+        return isCopyStale;
     }
 
     /** Judges by this node's copy and clock. */

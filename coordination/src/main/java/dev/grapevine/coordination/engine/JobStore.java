@@ -11,6 +11,9 @@ public interface JobStore {
     /** Returns whether this node may rely on what it reads. */
     boolean isReady();
 
+    /** Returns whether {@link #get} follows the writes of others without a {@link #read}, also on a node outside the group. */
+    boolean isReplicated();
+
     /** Returns the version that this node has last seen in the store, or {@link Register#absent}. */
     Register get(String key);
 

@@ -37,7 +37,8 @@ class GroupMachineTest {
                 List.of("a", peer),
                 List.of(),
                 1,
-                0);
+                0,
+                false);
     }
 
     private record Peer(String name, long id, int zone, long since) implements MemberTree.Peer {}
@@ -47,6 +48,11 @@ class GroupMachineTest {
         @Override
         public boolean isReady() {
             return false;
+        }
+
+        @Override
+        public boolean isReplicated() {
+            return true;
         }
 
         @Override
