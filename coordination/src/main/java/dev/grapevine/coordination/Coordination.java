@@ -26,7 +26,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>A group runs on one {@linkplain RingOptions#exclusive exclusive} ring, and is available when that is: with a majority of the
  * expected members, or with any number and an {@link dev.grapevine.Arbiter}. It ends with its node. A graceful leave waits up to 20 s
- * for running jobs and 3 s for held locks, then up to 10 s for their holders to stop, and hands the token buckets on. Thread-safe.
+ * for running jobs and 3 s for held locks, then up to 10 s for their holders to stop, and hands the token buckets on.
+ * Runs and locks end sooner if so many members leave together that the majority is lost. Thread-safe.
  */
 public final class Coordination {
     private static final String LIMITS_PREFIX = "grapevine/limits/";

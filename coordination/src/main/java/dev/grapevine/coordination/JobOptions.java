@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * What to do about a job's late, failed and hanging runs.
  *
- * @param misfireThreshold an occurrence that is less late simply runs; from 1 s to ten years
+ * @param misfireThreshold the misfire policy applies once an occurrence is later than this; from 1 s to ten years
  * @param retries how often an occurrence is tried again after a run has thrown an exception, timed out or was lost with its member, up to a
  *     million. With 0 it starts at most once; with more, it may also run again after it has done its work
  * @param retryDelay before the first retry, up to ten years. It doubles with each of the next six
@@ -21,7 +21,7 @@ public record JobOptions(
 
     /** What becomes of occurrences that are later than the threshold, after an outage or a long run. */
     public enum Misfire {
-        /** The latest occurrence that is due runs, and those before it are dropped. */
+        /** The latest occurrence that is due runs, and those before it are dropped, also if they are less late. */
         RUN_ONCE,
         /** All run, in their order. */
         RUN_ALL,

@@ -101,7 +101,10 @@ public final class Jobs {
                         headers -> control(job, JobControl.Action.TRIGGER, headers));
     }
 
-    /** Drops a job's occurrences, and holds back its retries, until it is resumed. A run that is starting or under way goes on. */
+    /**
+     * Drops a job's occurrences, and holds back its retries, until it is resumed. It also drops those that were due before and have
+     * not started. A run that is starting or under way goes on.
+     */
     public CompletableFuture<Void> pause(String job) {
         return control(job, JobControl.Action.PAUSE, Headers.NONE);
     }
