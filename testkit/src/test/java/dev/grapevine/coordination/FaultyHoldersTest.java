@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -115,8 +116,11 @@ class FaultyHoldersTest {
                 events.add("listener returned");
             });
             lease.expireAfter(ofSeconds(1));
-            catchThrowable(statement::get); // like a JDBC call, it goes on after the interrupt
-            statement.join();
+            try {
+                statement.get();
+            } catch (InterruptedException | ExecutionException e) {
+                statement.join(); // like a JDBC call, it goes on after the interrupt
+            }
             events.add("work ended");
         });
         cluster.runFor(ofMillis(500));
