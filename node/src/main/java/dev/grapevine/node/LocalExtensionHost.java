@@ -49,6 +49,11 @@ record LocalExtensionHost(
     }
 
     @Override
+    public boolean isQuarantined() {
+        return health.isQuarantined();
+    }
+
+    @Override
     public boolean isUnready() {
         return health.wasUnready();
     }

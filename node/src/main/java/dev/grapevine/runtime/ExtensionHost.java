@@ -51,6 +51,9 @@ public interface ExtensionHost {
     /** Returns whether the node has finished its initial sync, or has assumed a cold start. */
     boolean hasSynced();
 
+    /** Returns whether flap damping keeps the node out. It may reach its peers then, but they list it as failed. */
+    boolean isQuarantined();
+
     /** Returns whether the node's health said, at most a second ago, that it is not ready. */
     boolean isUnready();
 

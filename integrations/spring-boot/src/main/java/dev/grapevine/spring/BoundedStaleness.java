@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
  * Lets a read of the local replica see a write that has completed on another instance, by two rules. A writer waits until all
  * members have its write, or one of them has had it for {@link #BOUND}. A reader holds a lease of that length, which the agreement
  * of any peer renews. Once the lease has lapsed, the reader must catch up with all members, since one peer may be as stale as it is.
+ * A quarantined node has no lease, since writers do not count it as a member.
  *
  * <p>Neither goes on alone because of a timeout, since a busy node hears responses late. They do so only when the failure detector has
  * found this node isolated. Thread-safe.
@@ -130,7 +131,7 @@ final class BoundedStaleness implements AutoCloseable {
      */
     void awaitReadable() {
         long nowNanos = nowNanos();
-        if (nowNanos < readableUntilNanos.get()) return;
+        if (nowNanos < readableUntilNanos.get() && !host.isQuarantined()) return;
         try {
             catchUp(nowNanos < failFastUntilNanos ? FAIL_FAST_TIMEOUT : TIMEOUT);
         } catch (ClusterTimeoutException e) {
@@ -158,6 +159,7 @@ final class BoundedStaleness implements AutoCloseable {
     }
 
     private void extend(long currentAsOfNanos) {
+        if (host.isQuarantined()) return;
         readableUntilNanos.accumulateAndGet(currentAsOfNanos + BOUND.toNanos(), Math::max);
     }
 

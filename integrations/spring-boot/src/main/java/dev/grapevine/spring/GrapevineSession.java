@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,8 +27,14 @@ final class GrapevineSession implements Session {
      *
      * @param clock the node's wall clock, in milliseconds
      * @param unsavedIds the key for each id that a running request has changed, since it may log out before it saves. Thread-safe and weak
+     * @param onAccess learns of the new time of access of a stored session, before that is saved. It does not wait for other nodes
      */
-    record Settings(Codec<Object> codec, SessionIdGenerator ids, LongSupplier clock, Map<String, String> unsavedIds) {
+    record Settings(
+            Codec<Object> codec,
+            SessionIdGenerator ids,
+            LongSupplier clock,
+            Map<String, String> unsavedIds,
+            ObjLongConsumer<SessionStore.Stored> onAccess) {
         String newId() {
             String id = ids.generate();
             if (!SessionStore.isValidId(id))
@@ -178,6 +185,7 @@ final class GrapevineSession implements Session {
     public synchronized void setLastAccessedTime(Instant time) {
         long nowMillis = settings.clock().getAsLong();
         accessedMillis = time.isBefore(loaded) ? Math.max(1, Math.min(time.toEpochMilli(), nowMillis)) : nowMillis;
+        if (!isNew) settings.onAccess().accept(stored, accessedMillis);
     }
 
     @Override

@@ -64,7 +64,22 @@ final class GrapevineSessionRepository
                 codec,
                 ids,
                 ExtensionHost.of(node).driver()::epochMillis,
-                Collections.synchronizedMap(new WeakHashMap<>()));
+                Collections.synchronizedMap(new WeakHashMap<>()),
+                this::onAccess);
+    }
+
+    /** An access counts from the start of its request, or the session could expire while the request runs. */
+    private void onAccess(SessionStore.Stored read, long millis) {
+        if (millis <= read.accessedMillis() || !needsTouch(read, millis)) return;
+        // Not if the session has timed out meanwhile, and by its present timeout.
+        if (!(store.find(read.id()) instanceof SessionStore.Stored current) || current.accessedMillis() == 0) return;
+        if (millis <= current.accessedMillis() || !needsTouch(current, millis)) return;
+        var unused = store.touch(
+                current.key(),
+                millis,
+                current.accessedMillis(),
+                current.data().timeout(),
+                settings.clock().getAsLong());
     }
 
     @Override

@@ -120,6 +120,43 @@ class SessionRepositoryTest {
             assertThat(node.state().status().usedBytes()).as("what is left").isZero();
     }
 
+    /** The others list it as failed, so their requests do not wait for it, although its own probes find it current. */
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aQuarantinedInstanceSeesALogoutAtOnce(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        for (int cuts = 0; cuts < 3; cuts++) {
+            cluster.runFor(ofSeconds(25));
+            Fault cut = cluster.partition(2);
+            cluster.runFor(ofSeconds(15));
+            cut.heal();
+        }
+        cluster.runFor(ofSeconds(5));
+        assertThat(cluster.node(0).liveMembers()).isEqualTo(2);
+
+        for (int i = 0; i < 60; i++) {
+            String id = shop.apply(0).logIn("ann");
+            assertThat(shop.apply(2).has(id)).isTrue();
+            shop.apply(0).sessions.deleteById(id);
+            assertThat(shop.apply(2).has(id)).isFalse();
+            cluster.runFor(Duration.ofMillis(500));
+        }
+        assertThat(cluster.node(0).liveMembers()).isEqualTo(3);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aSessionDoesNotExpireUnderARequestThatHasFoundItJustInTime(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        cluster.runFor(TIMEOUT.minusSeconds(1));
+
+        shop.apply(1).request(id, session -> {
+            cluster.runFor(ofSeconds(15));
+            session.setAttribute("cart", "tea");
+        });
+
+        assertThat(shop.apply(2).get(id, "cart")).isEqualTo("tea");
+    }
+
     @GrapevineTest(nodes = 3, seeds = 2)
     void theNextRequestSeesWhatTheLastOneWroteOnAnyInstanceDespiteLoss(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);

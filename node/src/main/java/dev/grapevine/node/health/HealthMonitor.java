@@ -155,6 +155,11 @@ public final class HealthMonitor {
         return machine.hasSynced();
     }
 
+    /** Returns whether flap damping keeps the node out of the cluster. */
+    public boolean isQuarantined() {
+        return machine.isQuarantined();
+    }
+
     private static List<Reason> reasonsOf(NodeHealth.Check check) {
         try {
             return check.reasons();

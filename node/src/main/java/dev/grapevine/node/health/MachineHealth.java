@@ -239,6 +239,10 @@ public final class MachineHealth {
         return hasSynced;
     }
 
+    boolean isQuarantined() {
+        return HealthReasons.QUARANTINED.equals(disconnected);
+    }
+
     long stalenessNanos(long nowNanos) {
         return Math.max(0, nowNanos - currentAsOfNanos);
     }
