@@ -181,6 +181,14 @@ final class Prober {
         return purpose == Purpose.CONFIRM || purpose == Purpose.NAME_CONFLICT;
     }
 
+    /**
+     * Silence on this node's own paths does not show that a member is gone. Only a confirmation needs no relays, because it
+     * is itself one of several opinions.
+     */
+    private static boolean asksRelays(Purpose purpose) {
+        return purpose != Purpose.CONFIRM;
+    }
+
     private Message.Ping ping(Probe probe) {
         // Anti-entropy can trigger hundreds of probes at once. If each carried a digest, a healed partition would cause
         // all-to-all table comparisons.
@@ -254,7 +262,7 @@ final class Prober {
             fail(probe);
             return;
         }
-        if (!usesTcpImmediately(probe.purpose)) {
+        if (asksRelays(probe.purpose)) {
             probe.requestedNanos = context.nowNanos;
             probe.relays = new LinkedHashMap<>();
             probe.nacked = new HashSet<>();
@@ -264,8 +272,8 @@ final class Prober {
                 probe.relays.put(relay.address(), relay.name());
                 context.send(relay.address(), request);
             }
-            probeOverTcp(probe, fallbackTimeout(probe.state, timeout));
         }
+        if (!probe.tcpStarted) probeOverTcp(probe, fallbackTimeout(probe.state, timeout));
         context.timers.set(new Timer.ProbeTimeout(sequence), context.nowNanos + fallbackTimeout(probe.state, timeout));
         failIfExhausted(probe);
     }

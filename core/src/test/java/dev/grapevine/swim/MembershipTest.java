@@ -505,7 +505,9 @@ class MembershipTest {
         List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 500), address(0), 0));
         List<Effect> refused = handle(new Input.StreamFailed(address(1), pingSequence(sent, 1), CloseReason.REFUSED));
         assertThat(kinds(refused)).as("a firewall may have refused").isEmpty();
-        List<Effect> silent = runUntil(now + LAN.maxProbeTimeoutNanos());
+        List<Effect> timedOut = runUntil(now + LAN.maxProbeTimeoutNanos());
+        assertThat(kinds(timedOut)).as("a relay may still reach it").isEmpty();
+        List<Effect> silent = receive(2, new Message.Nack(pingSequence(sent, 1)));
         Member admitted = sameNameProcess(1, Generations.after(1000, 500));
         assertThat(admitted.generation()).isGreaterThan(1000);
         assertThat(silent).contains(send(30, admission(admitted, member(0), member(2))));

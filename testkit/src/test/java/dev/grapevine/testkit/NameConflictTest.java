@@ -9,10 +9,14 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.RpcMethod;
 import dev.grapevine.SeedProvider;
+import dev.grapevine.membership.MembershipEvent;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A process starts while its predecessor still holds the name, and is admitted once that has stopped. */
 class NameConflictTest {
@@ -75,6 +79,35 @@ class NameConflictTest {
 
             cluster.eventually(
                     "it is ready", ofMinutes(5), () -> successor.health().isReady());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"disconnected", "one way", "no common protocol", "UDP dropped and TCP rejected"})
+    void aSeedThatReachesTheHolderOnlyThroughARelayKeepsTheSecondProcessOut(String defect) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(5, 1)) {
+            cluster.settings(number -> Grapevine.builder("shop-" + (number == 5 ? 3 : number)));
+            cluster.awaitJoined();
+            switch (defect) {
+                case "disconnected" -> cluster.disconnect(0, 3);
+                case "one way" -> cluster.oneWay(0, 3);
+                default -> {
+                    cluster.dropUdp(0);
+                    if (defect.endsWith("rejected")) cluster.rejectTcp(3);
+                    else cluster.dropTcp(3);
+                }
+            }
+            cluster.runFor(ofMinutes(1));
+            List<MembershipEvent.MemberChanged> changes = new ArrayList<>();
+            cluster.node(0).onMember(changes::add);
+
+            Grapevine successor = cluster.add();
+            cluster.runFor(ofMinutes(2));
+            assertThat(changes).isEmpty();
+            assertThat(hasConflict(successor)).isTrue();
+
+            cluster.powerOff(3);
+            cluster.eventually("it is admitted", ofSeconds(30), () -> successor.liveMembers() == 5);
         }
     }
 }
