@@ -7,7 +7,8 @@ import java.util.Map;
 
 /**
  * The members that have announced their leave, but may still run. Such a member answers the requests that are under way, and
- * sends an ack at each sweep for as long as that takes. So it is gone only once it is silent.
+ * sends an ack at each sweep until the caller has the response. So it is gone only once it is silent. The bytes of a response
+ * that is still arriving count as an ack.
  */
 final class LeavingPeers {
     /** So that the loss of one ack does no harm. */

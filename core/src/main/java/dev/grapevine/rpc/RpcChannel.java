@@ -236,6 +236,12 @@ final class RpcChannel {
         send(message(0, new Body.Empty(), isPeerReliable), effects);
     }
 
+    /** Tells a peer that waits for a response that this node still runs. A reliable ack would wait behind a queued response. */
+    void keepCallerWaiting(long nowNanos, List<Effect<RpcMessage>> effects) {
+        if (hasQueuedResponse(nowNanos)) send(message(0, new Body.Empty(), false), effects);
+        else if (owesResponse(nowNanos)) sendAck(effects);
+    }
+
     private RpcMessage message(long sequence, Body body, boolean isReliable) {
         return new RpcMessage(self, session, peerSession, isReliable, sequence, lastAccepted, body);
     }

@@ -119,9 +119,11 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         boolean owesResponses = false;
         for (RpcChannel channel : channels.values()) {
             channel.dropExpired(false, nowNanos);
-            if (!channel.owesResponse(nowNanos)) continue;
-            owesResponses = true;
-            if (context.self().status() == Status.LEFT) channel.sendAck(effects);
+            // The acks of a leaving peer may wait behind a long response.
+            if (departures.contains(channel.peer) && context.isReceivingFrom(channel.address))
+                departures.onHeard(channel.peer);
+            owesResponses |= channel.owesResponse(nowNanos);
+            if (context.self().status() == Status.LEFT) channel.keepCallerWaiting(nowNanos, effects);
         }
         for (String gone : departures.sweep())
             if (channels.get(gone) instanceof RpcChannel channel)
