@@ -2,18 +2,22 @@ package dev.grapevine.transport.engine;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Envelope;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps at most one connection per peer to send on, opened on demand by either side and closed when idle. If too many
- * are open, the least recently used idle one makes room, or the new one waits.
+ * are open, the least recently used idle one makes room, or the new one waits. A relay that sends plaintext may have a
+ * second one for {@linkplain #sendEncrypted encrypted packets}.
  */
 final class ConnectionPool {
     static final int MAX_OPENED = 48;
@@ -42,14 +46,17 @@ final class ConnectionPool {
         void onUnsent(Address peer, List<Encodable> messages);
     }
 
+    private record Dial(Address peer, Envelope envelope, PooledConnection connection) {}
+
     final Listener listener;
 
     private final TransportContext context;
     private final Streams streams;
     private final Map<Address, PooledConnection> byPeer = new LinkedHashMap<>();
+    private final Map<Address, PooledConnection> encryptedByPeer = new LinkedHashMap<>();
     private final Set<PooledConnection> opened = new LinkedHashSet<>();
     private final Set<PooledConnection> accepted = new LinkedHashSet<>();
-    private final LinkedHashMap<Address, PooledConnection> waiting = new LinkedHashMap<>();
+    private final Queue<Dial> waiting = new ArrayDeque<>();
     private final LinkedHashMap<Address, Long> failedNanos = new LinkedHashMap<>();
 
     ConnectionPool(TransportContext context, Streams streams, Listener listener) {
@@ -82,22 +89,42 @@ final class ConnectionPool {
     boolean send(Address peer, Encodable messages, boolean isReliable) {
         PooledConnection connection = find(peer);
         if (connection == null) {
-            Long failed = failedNanos.get(peer);
-            boolean backsOff = !isReliable && failed != null && context.nowNanos - failed < context.timeoutNanos;
-            if (backsOff || waiting.size() >= MAX_WAITING) return false;
-            connection = new PooledConnection(context, streams, this, peer);
+            if (!mayDial(peer, isReliable)) return false;
+            connection = dial(peer, context.envelope);
             byPeer.put(peer, connection);
-            waiting.put(peer, connection);
         }
         return connection.send(messages, isReliable);
+    }
+
+    /** Sends a best-effort packet with the shared key, although the other connections of this node are plaintext. */
+    void sendEncrypted(Address peer, Encodable messages) {
+        PooledConnection connection = encryptedByPeer.get(peer);
+        if (connection == null) {
+            if (!mayDial(peer, false)) return;
+            connection = dial(peer, context.keyedEnvelope());
+            encryptedByPeer.put(peer, connection);
+        }
+        connection.send(messages, false);
+    }
+
+    private boolean mayDial(Address peer, boolean isReliable) {
+        Long failed = failedNanos.get(peer);
+        boolean backsOff = !isReliable && failed != null && context.nowNanos - failed < context.timeoutNanos;
+        return !backsOff && waiting.size() < MAX_WAITING;
+    }
+
+    private PooledConnection dial(Address peer, Envelope envelope) {
+        PooledConnection connection = new PooledConnection(context, streams, this, peer);
+        waiting.add(new Dial(peer, envelope, connection));
+        return connection;
     }
 
     /** Opens the waiting connections for which there is room. */
     void openWaiting() {
         while (!waiting.isEmpty() && (opened.size() < MAX_OPENED || closeIdlest(opened) || closeStuck())) {
-            Map.Entry<Address, PooledConnection> next = waiting.pollFirstEntry();
-            opened.add(next.getValue());
-            next.getValue().open(next.getKey());
+            Dial next = waiting.remove();
+            opened.add(next.connection);
+            next.connection.open(next.peer, next.envelope);
         }
     }
 
@@ -126,7 +153,11 @@ final class ConnectionPool {
     /** Stops sending on the connection to a process that has ended, unless that is still being opened. */
     void onPeerEnded(Address peer) {
         failedNanos.remove(peer);
-        PooledConnection connection = byPeer.get(peer);
+        closeEnded(byPeer.get(peer));
+        closeEnded(encryptedByPeer.get(peer));
+    }
+
+    private void closeEnded(@Nullable PooledConnection connection) {
         // One that is delivering right now is the new process's.
         if (connection != null && connection.isReady() && connection.activeNanos() < context.nowNanos)
             connection.close();
@@ -191,6 +222,7 @@ final class ConnectionPool {
         Address peer = connection.peer();
         if (peer == null) return;
         byPeer.remove(peer, connection);
+        encryptedByPeer.remove(peer, connection);
         if (hasFailed) {
             failedNanos.putLast(peer, context.nowNanos);
             while (failedNanos.size() > MAX_RECENT_FAILURES

@@ -96,8 +96,7 @@ final class Inbox {
         }
         connection.onData();
         Address peer = connection.peer();
-        // Or whoever claims a member's address in plaintext would get that member's messages in plaintext.
-        if (peer != null && stream.session.protection().isAtLeast(context.sendsWith())) pool.adopt(peer, connection);
+        if (peer != null && isWayBack(stream.session.protection(), messages)) pool.adopt(peer, connection);
         // A dual-stack member may have swapped its two addresses since the connection began.
         dispatch(
                 messages,
@@ -105,6 +104,20 @@ final class Inbox {
                         ? onStream(stream, stream.remote, stream.id)
                         : onStream(stream, context.advertisedAddress(peer), 0));
         return true;
+    }
+
+    /** Returns whether this node may send its own messages on a connection that has brought these. */
+    private boolean isWayBack(Protection protection, List<TypedMessage> messages) {
+        if (protection == context.sendsWith()) return true;
+        // Or whoever claims a member's address in plaintext would get that member's messages in plaintext.
+        if (!protection.isAtLeast(context.sendsWith())) return false;
+        // A relay may encrypt only what it forwards. Using that connection would keep encrypted traffic going among
+        // nodes that
+        // all send plaintext, and such traffic does not reach one that has given up its key.
+        return messages.stream()
+                .map(TypedMessage::message)
+                .anyMatch(message ->
+                        !(message instanceof Sender || message instanceof StreamAck || message instanceof Forwarded));
     }
 
     private static Arrival onStream(Stream stream, Address sender, long exchange) {

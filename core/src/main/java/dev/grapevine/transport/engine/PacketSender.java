@@ -3,6 +3,7 @@ package dev.grapevine.transport.engine;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.transport.engine.TransportMessage.Forward;
+import dev.grapevine.transport.engine.TransportMessage.Forwarded;
 import dev.grapevine.transport.engine.TransportMessage.PathProbe;
 import dev.grapevine.transport.engine.TransportMessage.Sender;
 import dev.grapevine.wire.Envelope;
@@ -132,19 +133,37 @@ final class PacketSender {
         }
     }
 
+    /**
+     * Sends the second hop of a relayed packet. What has arrived encrypted never leaves as plaintext, so a node that
+     * otherwise sends plaintext uses its key here. Without a key it drops the packet.
+     */
+    void forward(Address to, Forwarded message) {
+        if (message.protection() == Protection.NONE || context.sendsWith() != Protection.NONE) {
+            sendOneHop(to, message);
+        } else if (otherSessions.isEncrypted()) {
+            ByteBuffer body = encode(message, new Sender(context.self.address()));
+            if (directRoute.apply(to).isUdp()) otherSessions.send(to, body, false);
+            else pool.sendEncrypted(to, Encoded.copyOf(body));
+        }
+    }
+
     /** Sends to or from a relay. The hop is not checked, or one dead peer would start checks in the whole cluster. */
-    void sendOneHop(Address to, TransportMessage message) {
+    private void sendOneHop(Address to, TransportMessage message) {
         send(to, directRoute.apply(to), message, new Sender(context.self.address()));
     }
 
     /** Sends messages in a packet of their own. */
     void send(Address to, Route route, TransportMessage... messages) {
+        send(to, route, encode(messages));
+    }
+
+    private ByteBuffer encode(TransportMessage... messages) {
         Fields body = Fields.growingWriter();
         for (TransportMessage message : messages) {
             context.count(message.typed());
             message.typed().visitFields(body);
         }
-        send(to, route, body.asByteBuffer());
+        return body.asByteBuffer();
     }
 
     /** Sends a probe in a datagram of this size. Any packet counts as confirming the minimum size. */

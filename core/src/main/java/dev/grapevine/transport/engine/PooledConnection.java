@@ -5,6 +5,7 @@ import dev.grapevine.core.CloseReason;
 import dev.grapevine.transport.engine.TransportMessage.Sender;
 import dev.grapevine.transport.engine.TransportMessage.StreamAck;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Envelope;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,8 +62,9 @@ final class PooledConnection implements Stream.Handler {
         activeNanos = context.nowNanos;
     }
 
-    void open(Address to) {
-        stream = streams.open(to, context.host.receiverTag(to), CONNECT_TIMEOUTS * context.timeoutNanos, this);
+    void open(Address to, Envelope envelope) {
+        stream =
+                streams.open(to, context.host.receiverTag(to), CONNECT_TIMEOUTS * context.timeoutNanos, envelope, this);
         bypassDueNanos = context.nowNanos + context.timeoutNanos;
         onProgress(true);
         schedule();

@@ -8,6 +8,7 @@ import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
@@ -51,8 +52,11 @@ final class Streams {
     }
 
     Stream open(Address to, int receiverTag, long connectTimeoutNanos, Stream.Handler handler) {
-        Stream stream =
-                new Stream(++lastId, to, handler, new StreamSession(context.envelope, lastId, context.nowNanos));
+        return open(to, receiverTag, connectTimeoutNanos, context.envelope, handler);
+    }
+
+    Stream open(Address to, int receiverTag, long connectTimeoutNanos, Envelope envelope, Stream.Handler handler) {
+        Stream stream = new Stream(++lastId, to, handler, new StreamSession(envelope, lastId, context.nowNanos));
         stream.receiverTag = receiverTag;
         streams.put(stream.id, stream);
         context.effects.add(new Effect.OpenStream(stream.id, context.socketAddress(to), connectTimeoutNanos));

@@ -213,12 +213,8 @@ public final class Transport {
             case Segment segment when from.isTool() || claimsOtherAddress(from) -> reject(from);
             case Forward(Address to, byte[] body) -> {
                 boolean isOneHop = !arrival.route().isRelay() && !to.equals(context.self.address());
-                boolean wouldExpose = arrival.protection() != Protection.NONE && context.sendsWith() == Protection.NONE;
-                if (isOneHop
-                        && !wouldExpose
-                        && context.mayAnswer(to)
-                        && inbox.believes(from.sender(), arrival.protection()))
-                    packetSender.sendOneHop(to, new Forwarded(from.sender(), body, arrival.protection()));
+                if (isOneHop && context.mayAnswer(to) && inbox.believes(from.sender(), arrival.protection()))
+                    packetSender.forward(to, new Forwarded(from.sender(), body, arrival.protection()));
             }
             case Forwarded forwarded -> inbox.onForwarded(forwarded, arrival, pairwise);
             case Segment segment -> channels.onSegment(segment, arrival);

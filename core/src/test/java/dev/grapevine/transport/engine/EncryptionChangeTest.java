@@ -1,5 +1,6 @@
 package dev.grapevine.transport.engine;
 
+import static dev.grapevine.transport.EncryptionMode.ACCEPT;
 import static dev.grapevine.transport.EncryptionMode.PREFER;
 import static dev.grapevine.transport.EncryptionMode.REQUIRE;
 import static dev.grapevine.transport.engine.Delivery.DIRECT;
@@ -14,12 +15,14 @@ import dev.grapevine.transport.engine.TransportNet.Node;
 import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes keep talking while encryption is turned on or a key is rotated, and send no plaintext that they need not. */
 @Tag("mutation")
@@ -69,10 +72,14 @@ class EncryptionChangeTest {
     }
 
     private static void relay(Node from, Node via, Node to) {
+        relay(from, via, to, DIRECT);
+    }
+
+    private static void relay(Node from, Node via, Node to, Delivery delivery) {
         Fields body = Fields.growingWriter();
         message(10).visitFields(body);
         var forward = new TransportMessage.Forward(to.address(), body.toByteArray());
-        from.act(t -> t.send(via.address(), Transport.MESSAGE_TYPE, forward, DIRECT));
+        from.act(t -> t.send(via.address(), Transport.MESSAGE_TYPE, forward, delivery));
     }
 
     @Test
@@ -94,6 +101,59 @@ class EncryptionChangeTest {
         relay(net.add(KEYS, REQUIRE), net.add(KEYS, EncryptionMode.ACCEPT), keyless);
         net.run(TIMEOUT);
         assertThat(keyless.received).isEmpty();
+    }
+
+    /** Makes the relay find out that only TCP reaches a node, and leaves a plaintext connection open. */
+    private void blockUdp(Node relay, Node to) {
+        relay.losesUdpTo = to::equals;
+        relay.act(t -> t.verifyPath(to.address()));
+        net.run(4 * TIMEOUT);
+        assertThat(relay.transport.usesTcp(to.address())).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRelayThatSendsPlaintextForwardsEncryptedWhatHasArrivedSo(boolean overTcp) {
+        Node relay = net.add(KEYS, ACCEPT);
+        Node receiver = net.add(KEYS, PREFER);
+        if (overTcp) blockUdp(relay, receiver);
+        List<Boolean> wasEncrypted = new ArrayList<>();
+        receiver.onMessage = from -> wasEncrypted.add(!receiver.transport.wouldUpgrade());
+
+        relay(net.add(KEYS, PREFER), relay, receiver);
+        net.run(TIMEOUT);
+        relay(net.add(KEYS, ACCEPT), relay, receiver);
+        net.run(TIMEOUT);
+
+        assertThat(wasEncrypted).containsExactly(true, false);
+    }
+
+    @Test
+    void aRelayDoesNotDecryptOverTcpForANodeWithoutTheKey() {
+        Node relay = net.add(KEYS, ACCEPT);
+        Node keyless = net.add();
+        blockUdp(relay, keyless);
+        relay(net.add(KEYS, PREFER), relay, keyless);
+        net.run(TIMEOUT);
+        assertThat(keyless.received).isEmpty();
+    }
+
+    /** Or encrypted traffic would outlast the last node that prefers it, and not reach one that has given up its key. */
+    @Test
+    void anEncryptedHopOfARelayIsNotUsedForTheWayBack() {
+        Node relay = net.add(KEYS, ACCEPT);
+        Node receiver = net.add(KEYS, ACCEPT);
+        Node keyless = net.add();
+        blockUdp(relay, receiver);
+        net.update(receiver, receiver.self.withGeneration(receiver.self.generation() + 1));
+        net.run(10 * TransportNet.HOP); // the restart ends the plaintext connection
+        relay(net.add(KEYS, PREFER), relay, receiver);
+        net.run(TIMEOUT);
+        assertThat(receiver.received).containsExactly(10);
+
+        relay(receiver, relay, keyless, Delivery.RELIABLE);
+        net.run(TIMEOUT);
+        assertThat(keyless.received).containsExactly(10);
     }
 
     @Test
