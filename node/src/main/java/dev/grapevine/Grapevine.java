@@ -235,6 +235,9 @@ public interface Grapevine extends AutoCloseable {
      * Removes a failed member from the member list of every node, without waiting for it to be reaped. It also declares
      * the member dead to rings that wait for it, even if it was reaped already; see {@link Ring#unavailableReason}. Be
      * sure that its process has ended: if it is only partitioned, a key can get a second owner.
+     *
+     * @return fails with a {@link RejectedException}: {@code CONFLICT} if the member is live, or has left and no ring waits
+     *     for it, and {@code UNKNOWN_MEMBER} if the name is not known
      */
     CompletableFuture<Void> forceLeave(String member);
 

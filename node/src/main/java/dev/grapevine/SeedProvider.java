@@ -54,6 +54,9 @@ public interface SeedProvider {
      * should include the node itself: one that finds only itself is ready at once, whereas after an empty list it waits for
      * the {@link Grapevine.Builder#coldStartTimeout}.
      *
+     * <p>The node skips a malformed entry, such as {@code bad:port}, logs a warning and uses the others. If all entries are
+     * malformed, the poll counts as failed and the node keeps the previous answer.
+     *
      * @throws Exception if the registry cannot be read; the node logs that, keeps the previous answer and retries
      */
     List<String> seeds(Context node) throws Exception;
