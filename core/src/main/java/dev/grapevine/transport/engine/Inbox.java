@@ -111,9 +111,8 @@ final class Inbox {
         if (protection == context.sendsWith()) return true;
         // Or whoever claims a member's address in plaintext would get that member's messages in plaintext.
         if (!protection.isAtLeast(context.sendsWith())) return false;
-        // A relay may encrypt only what it forwards. Using that connection would keep encrypted traffic going among
-        // nodes that
-        // all send plaintext, and such traffic does not reach one that has given up its key.
+        // A relay may encrypt only what it forwards. Using that connection would keep encrypted traffic going
+        // among nodes that all send plaintext, and that does not reach one which has given up its key.
         return messages.stream()
                 .map(TypedMessage::message)
                 .anyMatch(message ->
