@@ -514,16 +514,16 @@ public final class Membership {
 
     /**
      * Returns the addresses of up to {@code limit} distinct live peers, sampled uniformly. With a partial view they
-     * come from the passive view, which is a sample of the whole cluster.
+     * come from both views. The passive view alone is no sample of the cluster, because it lacks the neighbors: among seven
+     * nodes it holds one peer, so the nodes would gossip in pairs.
      */
     public List<Address> samplePeers(int limit, RandomGenerator random) {
-        List<Address> passiveView = new ArrayList<>(passiveView());
-        if (!passiveView.isEmpty()) {
-            while (passiveView.size() > limit) passiveView.remove(random.nextInt(passiveView.size()));
-            return passiveView;
-        }
-        List<Address> peers = new ArrayList<>();
-        for (Member member : context.table.sample(limit, context.self, null, random)) peers.add(member.address());
+        List<Address> peers = new ArrayList<>(passiveView());
+        List<Member> members = peers.isEmpty()
+                ? context.table.sample(limit, context.self, null, random)
+                : context.liveMembersExcept(context.selfName());
+        for (Member member : members) peers.add(member.address());
+        while (peers.size() > limit) peers.remove(random.nextInt(peers.size()));
         return peers;
     }
 
