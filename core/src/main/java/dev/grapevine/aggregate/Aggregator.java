@@ -387,7 +387,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     private void onFlow(Aggregate aggregate, Address from, AggregateMessage flow) {
         PendingOffer offered = aggregate.offered.get(flow.sequence());
-        if (offered == null || !offered.peer().equals(from)) return;
+        // A NAT may send the reply from another port than the one that was addressed.
+        if (offered == null || !offered.peer().withPort(from.port()).equals(from)) return;
         aggregate.offered.remove(flow.sequence());
         timers.cancel(new Timer.Retry(aggregate, flow.sequence()));
         Mass moved = aggregate.followLeader(flow);

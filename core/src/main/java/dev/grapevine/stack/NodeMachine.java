@@ -386,7 +386,7 @@ public final class NodeMachine implements Machine {
                 case Message.Join join when !from.isValidated() -> {} // the source address may be spoofed
                 case Message message ->
                     toMembership(new Membership.Input.Received(
-                            new ReturnAddress(from.replyTo(), from.exchange(), from.isTcp()), message));
+                            new ReturnAddress(from.replyTo(), from.exchange(), from.isTcp(), from.sender()), message));
                 case ManagementMessage message -> management.onMessage(message, from, context);
                 case Encodable message
                 when transport.claimsOtherAddress(from) -> transport.reject(from); // until membership says who is there
@@ -521,10 +521,13 @@ public final class NodeMachine implements Machine {
             transport.reply(to.stream(), typed(message));
         } else if (message instanceof Message.Join) {
             transport.sendToAnyProcess(to.address(), typed(message), joinsOverTcp());
-        } else {
+        } else if (message instanceof Message.Ping ping && ping.digest() != 0) {
             // A ping without a digest is part of a bulk check or is relayed for another node.
-            if (message instanceof Message.Ping ping && ping.digest() != 0)
-                protocols.beforeProbe(to.address(), context);
+            protocols.beforeProbe(to.address(), context);
+            // In an overlay the receiver checks that the sender is its neighbor.
+            if (membership.hasPartialView()) transport.sendNamed(to.address(), ping.type(), ping);
+            else transport.send(to.address(), ping.type(), ping, Delivery.DIRECT);
+        } else {
             // Only neighbors are probed, so nothing else would find the way to another node of an overlay.
             boolean isOverlay = message instanceof Message.Overlay && membership.memberAt(to.address()) == null;
             // A failed member must hear of its failure to return, even if by now only TCP reaches it.

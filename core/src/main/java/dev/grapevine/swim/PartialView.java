@@ -66,7 +66,7 @@ final class PartialView implements ViewStrategy {
             case Message.Ping ping -> {
                 prober.onPing(ping, from, false, antiEntropy);
                 // Only neighbors send a digest, so the sender has a one-sided link. Disconnect it.
-                if (ping.digest() != 0 && !from.isStream() && neighborAt(from.address()) == null)
+                if (ping.digest() != 0 && !from.isStream() && neighborAt(from.sender()) == null)
                     send(from.address(), new HyParView.Message.Disconnect());
             }
             case Message.Ack ack -> prober.onAck(ack, from, antiEntropy);
@@ -79,16 +79,29 @@ final class PartialView implements ViewStrategy {
                 onOverlayMessage(member, overlayMessage, from);
             default -> {} // only for full views
         }
-        noteSender(from);
+        if (!from.isStream()) noteSender(senderOf(message, from), from.address());
     }
 
-    private void noteSender(ReturnAddress from) {
-        if (from.isStream()) return;
-        seeds.onPacketFrom(from.address());
-        lostNeighbors.remove(from.address());
-        if (from.address().equals(probedPassive)) probedPassive = null;
+    /** Returns the sender's advertised address, by which the views know it. A NAT may give its packets another source. */
+    private Address senderOf(Message message, ReturnAddress from) {
+        return switch (message) {
+            case Message.Join join -> join.self().address();
+            case Message.Overlay wrapped -> wrapped.self().address();
+            case Message.Ack ack
+            when ack.sequence() == PASSIVE_PROBE_SEQUENCE
+                    && probedPassive instanceof Address probed
+                    && probed.withPort(from.address().port()).equals(from.address()) -> probed;
+            default -> from.sender();
+        };
+    }
+
+    private void noteSender(Address peer, Address source) {
+        seeds.onPacketFrom(source); // a seed need not be listed by its advertised address
+        seeds.onPacketFrom(peer);
+        lostNeighbors.remove(peer);
+        if (peer.equals(probedPassive)) probedPassive = null;
         // A node without neighbors treats every sender as a candidate.
-        if (context.table.live() == 1) handle(new Input.Candidates(List.of(from.address())));
+        if (context.table.live() == 1) handle(new Input.Candidates(List.of(peer)));
     }
 
     private void onOverlayMessage(Member member, HyParView.Message overlayMessage, ReturnAddress from) {

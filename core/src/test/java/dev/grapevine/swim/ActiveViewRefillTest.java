@@ -59,6 +59,21 @@ class ActiveViewRefillTest {
     }
 
     @Test
+    void aPeerThatAcksFromAnotherPortStaysInThePassiveView() {
+        DrivenNode driven = new DrivenNode(Members.member(0), DrivenNode.LAN.withPartialView());
+        for (int id = 1; id <= 6; id++)
+            driven.receive(Members.address(id), new Overlay(Members.member(id), new HyParView.Message.Neighbor(false)));
+        driven.silence(6);
+        for (int interval = 0; interval < 300; interval++) {
+            driven.clear();
+            driven.runFor(DrivenNode.INTERVAL);
+            for (Message.Ping ping : driven.sentTo(address(6), Message.Ping.class))
+                driven.receive(address(6).withPort(40_000), new Message.Ack(ping.sequence(), 0));
+        }
+        assertThat(driven.membership.passiveView()).containsExactly(address(6));
+    }
+
+    @Test
     void aDeadPeerLeavesThePassiveViewBeforeItIsNeeded() {
         DrivenNode driven = new DrivenNode(Members.member(0), DrivenNode.LAN.withPartialView());
         for (int id = 1; id <= 6; id++)

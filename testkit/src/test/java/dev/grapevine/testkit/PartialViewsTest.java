@@ -7,8 +7,10 @@ import dev.grapevine.Grapevine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clusters in which each node knows only a few others. */
@@ -23,6 +25,20 @@ class PartialViewsTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(nodes, SEED)) {
             formOverlay(cluster);
             assertThatSumsAreExact(cluster);
+        }
+    }
+
+    @ParameterizedTest(name = "{1} of {0} nodes")
+    @CsvSource({"3, 3", "12, 1", "12, 6", "12, 12"})
+    void nodesBehindPortMappingsKeepTheirNeighborsAndAggregateExactly(int nodes, int mapped) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(nodes, SEED)) {
+            cluster.portMapping(IntStream.range(0, mapped).toArray());
+            formOverlay(cluster);
+            List<Object> changes = new ArrayList<>();
+            for (Grapevine node : cluster.nodes()) node.onMember(changes::add);
+
+            assertThatSumsAreExact(cluster);
+            assertThat(changes).isEmpty();
         }
     }
 

@@ -143,7 +143,7 @@ final class Channels {
         SegmentAck ack = receiver.add(segment, context.nowNanos);
         try {
             for (ByteBuffer frame; (frame = receiver.nextFrame()) != null; ) inbox.onReassembled(frame, whole);
-            writer.addNamedReply(arrival.source().replyTo(), ack);
+            writer.addNamed(arrival.source().replyTo(), TransportMessage.TYPE, ack);
             context.addIncompleteBytes(receiver.bufferedBytes() - bufferedBytes);
         } catch (MalformedPacketException e) {
             context.onBadPacket(e.reason(), peer);

@@ -61,9 +61,9 @@ final class PacketWriter {
         return true;
     }
 
-    /** Adds a reply that says who sends it, because a NAT may give it another port than the one that was addressed. */
-    void addNamedReply(Address peer, TransportMessage reply) {
-        if (add(peer, TransportMessage.TYPE, reply, false)) namesSender = true;
+    /** Adds a direct message that says who sends it, because a NAT may give it another port than the advertised one. */
+    void addNamed(Address peer, int type, Encodable message) {
+        if (add(peer, type, message, false)) namesSender = true;
     }
 
     private Route routeFor(Address peer, boolean bestEffort) {

@@ -262,6 +262,11 @@ public final class Transport {
         return true;
     }
 
+    /** Sends a small {@link Delivery#DIRECT} message whose receiver must know the {@link Source#sender}, also behind a NAT. */
+    public void sendNamed(Address to, int type, Encodable message) {
+        writer.addNamed(to, type, message);
+    }
+
     private boolean sendReliably(Address to, Encodable messages) {
         PooledConnection connection = pool.find(to);
         boolean lacksTcp = paths.hasTcpFailed(to) && (connection == null || !connection.isReady())
