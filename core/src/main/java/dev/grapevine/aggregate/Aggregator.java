@@ -5,6 +5,7 @@ import dev.grapevine.core.AggregateResult;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.internal.Timers;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.wire.Wire;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * sends it back; a retried offer gets the same flow, so it is idempotent. The initiator subtracts the flow when the
  * reply arrives, whatever changed meanwhile. A node that joins during an epoch takes part without mass until the next.
  * In the first epoch it cannot tell that it is late, so that epoch's result is published only if it has converged.
+ * A node that was paused answers no offer that has waited meanwhile, and after a long pause it joins a later epoch like
+ * a newcomer.
  *
  * <p>Counting nodes requires weight 1 on one node and 0 on all others. Every node starts as its own leader with a
  * random id. A node that learns of a smaller id drops its weight and follows that leader. A node that departs early in
@@ -128,7 +131,6 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
         /** Follows the smaller leader, and returns a peer's mass. A former leader's weight counts on neither side. */
         Mass followLeader(AggregateMessage remote) {
-            hasMetPeer = true;
             if (remote.leader() < leader) {
                 leader = remote.leader();
                 mass = mass.withWeight(0);
@@ -170,6 +172,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private final Timers<Timer> timers = new Timers<>();
     private List<Effect<AggregateMessage>> effects = new ArrayList<>(); // of the current input
     private long nowNanos;
+    private long staleUntilNanos = Long.MIN_VALUE; // until then, a message may have waited through a pause
     private double members; // infinite with a partial view, which sets no limit
 
     /** Creates the protocol; {@code random} must be exclusive to this node. */
@@ -201,6 +204,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             case Input.CommandReceived(long id, AggregateCommand command) ->
                 effects.add(new Effect.Complete<>(id, execute(command)));
             case Input.Tick<AggregateMessage, AggregateCommand> tick -> tick(context);
+            case Input.MembershipChanged(MembershipEvent.Paused paused) -> onPause(paused.pauseNanos());
             default -> {} // peers are sampled on demand, and each epoch starts afresh
         }
     }
@@ -234,6 +238,16 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             }
         }
         return true;
+    }
+
+    private void onPause(long pauseNanos) {
+        staleUntilNanos = nowNanos + RETRY_NANOS;
+        if (pauseNanos <= cyclesPerEpoch * CYCLE_NANOS / EARLY_DIVISOR) return;
+        // The others may be far into the next epoch. Like a newcomer, this node must ask one of them first.
+        for (Aggregate aggregate : aggregates.values()) {
+            aggregate.hasMetPeer = false;
+            aggregate.cycles = Math.min(aggregate.cycles, cyclesPerEpoch - 1);
+        }
     }
 
     private void tick(ProtocolContext context) {
@@ -341,6 +355,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             if (aggregate != null && message.epoch() == aggregate.epoch) onFlow(aggregate, from, message);
             return;
         }
+        // The initiator may have given up, and would never subtract the flow. One that still waits will retry.
+        if (nowNanos < staleUntilNanos) return;
         if (aggregate == null) {
             // Another node has a value of a new name: take part without a value.
             if (message.min() > message.max() || aggregates.size() >= MAX_NAMES) return;
@@ -374,6 +390,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         ReplyKey replyKey = new ReplyKey(from, offer.sequence());
         AggregateMessage reply = aggregate.replies.get(replyKey);
         if (reply == null) {
+            aggregate.hasMetPeer = true;
             Mass remote = aggregate.followLeader(offer);
             Mass flow = aggregate.mass.flowFrom(remote);
             aggregate.addFlow(flow, 1);
@@ -391,6 +408,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         if (offered == null || !offered.peer().withPort(from.port()).equals(from)) return;
         aggregate.offered.remove(flow.sequence());
         timers.cancel(new Timer.Retry(aggregate, flow.sequence()));
+        if (nowNanos >= staleUntilNanos) aggregate.hasMetPeer = true;
         Mass moved = aggregate.followLeader(flow);
         aggregate.addFlow(moved, -1);
         aggregate.mergeExtremes(flow);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.grapevine.core.AggregateResult;
 import dev.grapevine.core.TestRuns;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -119,6 +121,45 @@ class AggregatorTest {
             assertThat(result.count()).isCloseTo(5, within(0.01));
             assertThat(result.sum()).isCloseTo(sum, within(0.01));
         }
+    }
+
+    @ParameterizedTest(name = "{0} ms into the epoch")
+    @ValueSource(longs = {300, 600, 1_000})
+    void offersThatWereGivenUpDuringAPauseMoveNoMass(long millis) {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 15);
+        double[] values = addNodesWithRandomValues(cluster, 8);
+        cluster.net.runUntil(EPOCH + millis * 1_000_000);
+        pause(cluster, 3, 4 * SECOND);
+        cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
+        assertAccurate(cluster, values, 1e-5);
+    }
+
+    @ParameterizedTest(name = "paused in cycle {0}")
+    @ValueSource(ints = {20, Aggregator.CYCLES_PER_EPOCH})
+    void aNodeThatResumesLateInTheNextEpochDistortsNothing(int cycle) {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 15);
+        double[] values = addNodesWithRandomValues(cluster, 8);
+        cluster.net.runUntil(EPOCH + 2 * SECOND);
+        Aggregator.Aggregate paused =
+                Objects.requireNonNull(cluster.net.node(3).aggregates.get(NAME));
+        assertThat(cluster.net.runUntil(() -> paused.cycles == cycle, EPOCH)).isTrue();
+        pause(cluster, 3, 3 * EPOCH - SECOND - cluster.net.nowNanos());
+        cluster.net.runUntil(3 * EPOCH + 2 * SECOND);
+        double others = Arrays.stream(values).sum() - values[3];
+        assertThat(cluster.results().values())
+                .filteredOn(result -> result.epoch() == 3)
+                .hasSize(7)
+                .allSatisfy(result -> assertThat(result.sum()).isCloseTo(others, within(others * 1e-4)));
+
+        cluster.net.runUntil(4 * EPOCH + 2 * SECOND);
+        assertAccurate(cluster, values, 1e-6);
+    }
+
+    /** Pauses a node. Like a driver, this reports the pause before the messages that have waited. */
+    private static void pause(AggregateCluster cluster, int node, long nanos) {
+        cluster.net.pause(node, nanos);
+        cluster.net.run(nanos - 1);
+        cluster.net.inject(node, new Input.MembershipChanged<>(new MembershipEvent.Paused(nanos, 0)));
     }
 
     @Test
