@@ -3,8 +3,8 @@ package dev.grapevine.core;
 import java.util.List;
 
 /**
- * Cluster-wide statistics as estimated by one node. After an epoch of 30 cycles in which no node has crashed or left, the
- * error is below one millionth.
+ * Cluster-wide statistics as estimated by one node. After an epoch of 30 cycles in which no node has crashed, left,
+ * paused or been cut off, the relative error is below one millionth among 100 nodes, and a few millionths among 1,000.
  *
  * @param epoch the epoch of this result; 0 if there was none
  * @param cycles averaging cycles that this node ran
