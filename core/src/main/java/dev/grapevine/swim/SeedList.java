@@ -238,7 +238,7 @@ final class SeedList {
 
     /** Returns why this node will not assume a cold start however long it waits; empty if it will. */
     String coldStartWaitReason(long nowNanos) {
-        if (nowNanos < mismatchUntilNanos) return mismatch;
+        if (nowNanos < mismatchUntilNanos && isAwaitingSeeds(nowNanos)) return mismatch;
         return provided.listsUnreachableReadyPeer()
                 ? "the seed provider lists ready peers that do not answer: check the network and the port, and that it lists only members"
                 : "";

@@ -167,6 +167,45 @@ class GoneForGoodTest {
                 mistake.equals("name") ? "another key, certificate, cluster name" : "no encryption key in common");
     }
 
+    /** The others still encrypt their probes for the process that has ended. */
+    @ParameterizedTest
+    @CsvSource({"key", "tls"})
+    void packetsForAnEarlierProcessAreNoSignOfAnotherKey(String protection) {
+        cluster.settings(index -> protection.equals("key")
+                ? Grapevine.builder("node-" + index).encryptionKey(new byte[32])
+                : Grapevine.builder("node-" + index).tls(cluster.tls(index)));
+        cluster.awaitJoined();
+        run(10);
+        cluster.oneWay(2, 0);
+        cluster.oneWay(2, 1);
+        cluster.restart(2);
+        run(5);
+
+        assertThat(cluster.node(2).metrics().get("bad_packets_decryption_failed"))
+                .isPositive();
+        assertThat(cluster.node(2).health().reasons())
+                .extracting(NodeHealth.Reason::message)
+                .anyMatch(message -> message.startsWith("no seed has responded"))
+                .noneMatch(message -> message.contains("runs with another key"));
+    }
+
+    @Test
+    void aPodIsReadyOnceTheProviderListsNoSeedThatHasRejectedIt() {
+        cluster.settings(index -> Grapevine.builder("node-" + index).cluster(index < 3 ? "old" : "new"));
+        cluster.seedProvider(node -> addresses(cluster.up()));
+        run(10);
+        Grapevine newcomer = cluster.add();
+        Ring ring = newcomer.ring("work", RingOptions.DEFAULT);
+        CompletableFuture<Void> synced = newcomer.initialSync(Duration.ofMinutes(10));
+        run(30);
+        assertThat(newcomer.health().reasons().getFirst().message()).contains("runs with another key");
+
+        for (int old = 0; old < 3; old++) cluster.crash(old);
+        cluster.eventually("it owns keys", Duration.ofSeconds(30), () -> ring.owns("key"));
+        assertThat(synced).isCompleted();
+        assertThat(newcomer.health().reasons()).isEmpty();
+    }
+
     @Test
     @Tag("slow")
     void podsThatCannotReachReadyPeersAreNotReady() {

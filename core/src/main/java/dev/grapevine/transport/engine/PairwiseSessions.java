@@ -232,7 +232,7 @@ final class PairwiseSessions implements Datagrams {
             return false;
         }
         if (session == null) {
-            context.onBadPacket(Reason.DECRYPTION_FAILED, source);
+            context.onStalePacket(source);
             reset(source, packet);
             return false;
         }

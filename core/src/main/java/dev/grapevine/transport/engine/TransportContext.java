@@ -207,4 +207,9 @@ final class TransportContext {
         badPackets.add(reason, from, nowNanos, effects);
         if (BadPackets.isConfigMismatch(reason) || reason == Reason.UNKNOWN_VERSION) host.onMismatch(from);
     }
+
+    /** Counts a packet that may be encrypted for an earlier process at this address, and so says nothing about its sender's key. */
+    void onStalePacket(Address from) {
+        badPackets.add(Reason.DECRYPTION_FAILED, from, nowNanos, effects);
+    }
 }

@@ -206,7 +206,9 @@ final class UdpSessions implements Datagrams {
                 replyWithHandshake(from, cookie(from, nowNanos));
             return fresh && (handshake == null || body.hasRemaining()) ? body : null;
         } catch (MalformedPacketException e) {
-            context.onBadPacket(e.reason(), source);
+            if (e.reason() == Reason.DECRYPTION_FAILED && Envelope.claimsBinding(packet, Binding.MEMBER))
+                context.onStalePacket(source);
+            else context.onBadPacket(e.reason(), source);
             if (shouldReply(e.reason(), packet) && mayReply()) replyWithHandshake(from, 0);
             return null;
         }
