@@ -8,6 +8,7 @@ import dev.grapevine.node.management.LocalManagement;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.rpc.LocalRpc;
+import dev.grapevine.node.state.Replica;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
@@ -18,6 +19,10 @@ import dev.grapevine.runtime.ExtensionHost;
 import dev.grapevine.runtime.ExternalInstance;
 import dev.grapevine.runtime.Spans;
 import dev.grapevine.stack.ReadBarrier;
+import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.Sibling;
+import dev.grapevine.state.StateKey;
+import dev.grapevine.state.StoredRow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -35,6 +40,7 @@ record LocalExtensionHost(
         Spans spans,
         RingRegistry rings,
         LocalRpc rpc,
+        Replica replica,
         HealthMonitor health,
         Suspension suspension,
         long heapBytes,
@@ -101,6 +107,13 @@ record LocalExtensionHost(
     private CompletableFuture<Void> ask(ReadBarrier.Goal goal, String what, Duration timeout) {
         return driver.command(new ReadBarrier.Await(goal, Waits.toNanos(timeout)))
                 .thenAccept(result -> Waits.throwIfTimedOut(result, what, timeout));
+    }
+
+    @Override
+    public boolean awaitsPurge(String multiValueMap, String key) {
+        StateKey stateKey = StateKey.shared(Namespaces.multiValueMap(multiValueMap), key);
+        return replica.store().collectionOf(stateKey).find(key) instanceof StoredRow row
+                && row.entry().siblings().stream().anyMatch(Sibling::isExpired);
     }
 
     @Override

@@ -270,6 +270,7 @@ final class LocalNode implements Grapevine {
                 spans,
                 rings,
                 rpc,
+                replica,
                 health,
                 suspension,
                 config.find(SettingTable.HEAP_BYTES).orElse(binding.heapBytes()),

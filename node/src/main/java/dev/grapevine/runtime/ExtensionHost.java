@@ -92,6 +92,12 @@ public interface ExtensionHost {
     /** Completes when a majority has responded, not counting members that have failed one by one, or fails with a {@code ClusterTimeoutException}. */
     CompletableFuture<Void> contactMajority(Duration timeout);
 
+    /**
+     * Returns whether a key of a multi-value map has a value that has expired by this node's clock, but that neither its writer
+     * nor a majority of the clocks has ended for all nodes yet.
+     */
+    boolean awaitsPurge(String multiValueMap, String key);
+
     /** Returns the extension with this name, and creates it if there is none. */
     Extension attach(String name, Supplier<Extension> factory);
 

@@ -8,6 +8,7 @@ import dev.grapevine.NodeHealth;
 import dev.grapevine.ReplicationStatus;
 import dev.grapevine.Subscription;
 import dev.grapevine.WriteResult;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,6 +141,11 @@ final class SessionStore {
     /** Returns whether the session has timed out, or has ended longer than {@link #LINGER} ago. */
     boolean isIdle(String key) {
         return accessed.get(key).values().isEmpty();
+    }
+
+    /** Returns whether an {@linkplain #isIdle idle} session may be so only by this node's clock. */
+    boolean isIdleOnlyHere(String key) {
+        return ExtensionHost.of(node).awaitsPurge(collections.get(1), key);
     }
 
     /** Returns whether there is a time of access without a session: one that is being created, or that ended during a request. */

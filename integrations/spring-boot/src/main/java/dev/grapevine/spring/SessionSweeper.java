@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * Ends the sessions that have timed out, removes what ended ones leave behind, and publishes the events of both.
  *
  * <p>Every instance sweeps, and none needs another to. But it first catches up with a majority. Otherwise an instance that was
- * paused or cut off would end the sessions that are in use on the others.
+ * paused or cut off would end the sessions that are in use on the others. For the same reason it does not trust its own clock, and
+ * waits until the time of access has been purged.
  */
 final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionSweeper.class);
@@ -142,9 +143,10 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
 
     private void sweep() {
         List<String> orphans = oldOrphans();
-        if (idle.isEmpty() && orphans.isEmpty() && hasSweptAll || !host.hasSynced()) return;
         // Only what was seen before catching up: all earlier writes of its writer are here afterwards.
-        List<String> keys = List.copyOf(idle);
+        List<String> keys =
+                idle.stream().filter(key -> !store.isIdleOnlyHere(key)).toList();
+        if (keys.isEmpty() && orphans.isEmpty() && hasSweptAll || !host.hasSynced()) return;
         Set<String> withData = hasSweptAll ? Set.of() : store.idsWithData();
         try {
             if (!staleness.catchUpWithMajority()) return;
@@ -160,6 +162,10 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     private void sweep(String key) {
         idle.remove(key); // first, so that a later notice is not lost
         if (!store.isIdle(key)) return;
+        if (store.isIdleOnlyHere(key)) { // a later access has arrived while catching up
+            idle.add(key);
+            return;
+        }
         try {
             if (store.hasRoot(key)) {
                 await(store.end(key, SessionStore.End.EXPIRED));

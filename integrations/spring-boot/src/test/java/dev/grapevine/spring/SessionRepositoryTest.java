@@ -115,7 +115,8 @@ class SessionRepositoryTest {
     }
 
     private static void assertNothingIsLeft(SimulatedCluster cluster) {
-        cluster.runFor(TIMEOUT.plusMinutes(5).plusSeconds(5));
+        // The time of access and then the mark of the end are purged, each up to ten seconds after its deadline.
+        cluster.runFor(TIMEOUT.plusMinutes(5).plusSeconds(2 * 10 + 5));
         for (Grapevine node : cluster.up())
             assertThat(node.state().status().usedBytes()).as("what is left").isZero();
     }
@@ -704,16 +705,32 @@ class SessionRepositoryTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
-    void aClockThatIsAheadShortensSessionsByAsMuch(SimulatedCluster cluster) {
+    void aClockThatIsAheadEndsNoSessionOnTheOtherInstances(SimulatedCluster cluster) {
+        assertThatOnlyTheFastClockMissesASession(cluster, () -> {}, ofSeconds(3));
+    }
+
+    @GrapevineTest(nodes = 4, seeds = 1)
+    void aClockThatIsAheadEndsNoSessionWhoseLastRequestWentToAnInstanceThatIsGone(SimulatedCluster cluster) {
+        assertThatOnlyTheFastClockMissesASession(cluster, () -> cluster.node(0).close(), ofSeconds(25));
+    }
+
+    /** The clock of instance 1 jumps past the timeout of a session that instance 0 has served. */
+    private void assertThatOnlyTheFastClockMissesASession(
+            SimulatedCluster cluster, Runnable afterLogin, Duration untilEvent) {
         IntFunction<Shop> shop = deploy(cluster);
-        cluster.simulation().setWallOffset(cluster.host(1), 200_000);
-        cluster.runFor(ofSeconds(2));
         String id = shop.apply(0).logIn("ann");
         shop.apply(0).request(id, session -> session.setMaxInactiveInterval(ofSeconds(300)));
-        cluster.runFor(ofSeconds(95));
+        Duration due = cluster.now().plusSeconds(300);
+        afterLogin.run();
+        cluster.simulation().setWallOffset(cluster.host(1), Duration.ofHours(2).toMillis());
+
+        cluster.runFor(due.minus(cluster.now()).minusSeconds(5));
+        assertThat(shop.apply(1).has(id)).isFalse();
         assertThat(shop.apply(2).has(id)).isTrue();
-        cluster.runFor(ofSeconds(10));
+        cluster.runFor(ofSeconds(6));
         assertThat(shop.apply(2).has(id)).isFalse();
+        cluster.runFor(untilEvent);
+        assertThat(shop.apply(2).events).last().isEqualTo("SessionExpiredEvent " + id + " ann");
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
