@@ -198,6 +198,11 @@ final class MemberLease {
                         until.nanos() - time.silenceNanos()));
     }
 
+    /** Returns when this voter has missed a renewal. */
+    long overdueNanos(int index) {
+        return heardNanos(index) + time.overdueNanos();
+    }
+
     /** Returns when to give up on a voter that answers but does not grant, as after an eviction that it could not write. */
     long refusingNanos(int index) {
         return refusedNanos[index] + time.silenceNanos();

@@ -6,6 +6,7 @@ import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMessage.Accept;
 import dev.grapevine.ring.RingMessage.Accepted;
 import dev.grapevine.ring.RingMessage.Proposal;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,7 +29,11 @@ final class StoreProposer implements Proposer {
     /** Looks for a reason to propose at this time. */
     private record Idle(long checkNanos) implements State {}
 
-    /** Has a reason, and lets other voters go first. The wait is cut short if this node's lease would not survive it. */
+    /**
+     * Has a reason, and lets other voters go first. The wait is cut short if this node's lease would not survive it.
+     *
+     * @param untilNanos the turn of the first voter that is not silent
+     */
     private record Waiting(long earliestNanos, long untilNanos) implements State {}
 
     /** Needs a recent copy of the record. */
@@ -123,20 +128,31 @@ final class StoreProposer implements Proposer {
 
     private void check(long now) {
         if (plan(now) == null) return;
-        long stepNanos = STAGGER_NANOS + lease.roundTripNanos();
         // After a pause of its own, this node must first hear from the others.
-        long earliestNanos = silent(now).isEmpty() && voter.firstExpiryNanos() > now ? now : now + stepNanos;
-        long untilNanos = Math.max(earliestNanos, notBeforeNanos);
-        for (int i = 0; i < index; i++) if (now < silentNanos(i)) untilNanos += stepNanos;
-        state = new Waiting(earliestNanos, untilNanos);
+        long earliestNanos = silent(now).isEmpty() && voter.firstExpiryNanos() > now ? now : now + stepNanos();
+        state = new Waiting(earliestNanos, Math.max(earliestNanos, notBeforeNanos));
+    }
+
+    private long stepNanos() {
+        return STAGGER_NANOS + lease.roundTripNanos();
     }
 
     private long endNanos(Waiting waiting) {
-        if (lease.until().equals(Deadline.PAST)) return waiting.untilNanos;
+        long turnNanos = turnNanos(waiting.untilNanos);
+        if (lease.until().equals(Deadline.PAST)) return turnNanos;
         long urgentNanos = lease.until().nanos()
                 - lease.time().silenceNanos()
                 + lease.time().patienceNanos();
-        return Math.max(waiting.earliestNanos, Math.min(waiting.untilNanos, urgentNanos));
+        return Math.max(waiting.earliestNanos, Math.min(turnNanos, urgentNanos));
+    }
+
+    /** Adds a step for each voter before this one, unless that is dropped by then. */
+    private long turnNanos(long firstNanos) {
+        long[] ahead = Arrays.copyOf(dropNanos(), index);
+        Arrays.sort(ahead);
+        int steps = 0;
+        while (steps < index && ahead[index - 1 - steps] > firstNanos + steps * stepNanos()) steps++;
+        return firstNanos + steps * stepNanos();
     }
 
     /** Returns the next configuration, or null. Then it has set the state in which to wait for a reason or its turn. */
@@ -182,10 +198,25 @@ final class StoreProposer implements Proposer {
         return Math.min(nanos, unackedNanos.getOrDefault(id, Long.MAX_VALUE));
     }
 
+    /**
+     * Returns when to drop each voter. Once one is silent, the others need only be overdue. They renew at different times, so the
+     * last of a cut-off side would be silent only when the first has ended its wait for the larger side.
+     */
+    private long[] dropNanos() {
+        long[] nanos = IntStream.range(0, current.voters().size())
+                .mapToLong(this::silentNanos)
+                .toArray();
+        long firstNanos = Arrays.stream(nanos).min().orElseThrow();
+        for (int i = 0; i < nanos.length; i++)
+            if (i != index) nanos[i] = Math.clamp(lease.overdueNanos(i), firstNanos, nanos[i]);
+        return nanos;
+    }
+
     private Set<Long> silent(long now) {
+        long[] dropNanos = dropNanos();
         Set<Long> silent = new TreeSet<>();
-        for (int i = 0; i < current.voters().size(); i++)
-            if (now >= silentNanos(i)) silent.add(current.voters().get(i).id());
+        for (int i = 0; i < dropNanos.length; i++)
+            if (now >= dropNanos[i]) silent.add(current.voters().get(i).id());
         return silent;
     }
 

@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.RingOptions;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -199,6 +203,42 @@ class ArbiterRingTest extends RingWithArbiter {
                 .contains("runs on members that this node cannot reach");
         cut.heal();
         cluster.eventually("it is back", Duration.ofSeconds(10), () -> keysOf(lone) > 0);
+    }
+
+    /** The voters of the larger side must not wait for the turns of those that they are about to drop. */
+    @Test
+    void theLargerSideGoesOnThoughTheSmallerOneHasTheFirstVoters() {
+        options = RingOptions.exclusive();
+        start(7, 1);
+        for (int i = 0; i < 10; i++) cluster.add();
+        run(15);
+        cluster.partition(IntStream.range(0, 7).toArray());
+        assertKeepsItsLease(6, IntStream.range(7, 17).toArray());
+        assertOwnedWithin(0);
+    }
+
+    /** All renew together after a change. After hours of drift, some voters miss the other side up to a second before the rest do. */
+    @ParameterizedTest
+    @MethodSource("sizesAndSeeds")
+    @Tag("slow")
+    void theLargerSideGoesOnWheneverItsVotersRenew(int size, long seed) {
+        options = RingOptions.exclusive();
+        readTime = writeTime = Duration.ofMillis(20);
+        start(size, seed);
+        run(5);
+        Random random = new Random(new SplittableRandom(seed).nextLong());
+        for (int i = 0; i < size; i++) cluster.simulation().drift(cluster.host(i), random.nextLong(50_000_000));
+        cluster.runFor(Duration.ofMillis(20_000 + random.nextInt(1_000)));
+        for (int i = 0; i < size; i++) cluster.simulation().drift(cluster.host(i), 0);
+
+        int[] shuffled = random.ints(0, size).distinct().limit(size).toArray();
+        cluster.partition(Arrays.copyOf(shuffled, size / 2));
+        assertKeepsItsLease(6, Arrays.copyOfRange(shuffled, size / 2, size));
+        assertOwnedWithin(0);
+    }
+
+    static Stream<Arguments> sizesAndSeeds() {
+        return IntStream.of(3, 5, 9, 17).boxed().flatMap(size -> seeds().mapToObj(seed -> Arguments.of(size, seed)));
     }
 
     @Test
