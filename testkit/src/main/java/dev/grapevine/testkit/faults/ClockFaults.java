@@ -15,6 +15,9 @@ final class ClockFaults {
 
     /** So that the clocks do not part by more than a wrong one does. */
     private static final double MAX_DRIFT_SECONDS = 3_600;
+    // Further machines get any rate between, so that timers which began together end up spread, as they do in real
+    // uptime.
+    private static final int EXTREME_CLOCKS = 3;
 
     /** Long enough for a job to run by the wrong clock. */
     private static final double MIN_SECONDS_PER_JUMP = 8;
@@ -64,8 +67,12 @@ final class ClockFaults {
                 .map(instance -> instance.pod().machine())
                 .distinct()
                 .toList();
-        for (int machine : machines)
-            cluster.clocks.setDrift(machine, (fault.random.nextBoolean() ? 9 : -9) * PERCENT_PPB / 2);
+        long maxPpb = 9 * PERCENT_PPB / 2;
+        for (int i = 0; i < machines.size(); i++)
+            cluster.clocks.setDrift(
+                    machines.get(i),
+                    (fault.random.nextBoolean() ? 1 : -1)
+                            * (i < EXTREME_CLOCKS ? maxPpb : fault.random.nextLong(maxPpb)));
         fault.lasting(Math.min(fault.seconds, MAX_DRIFT_SECONDS))
                 .disturb(
                         Cause.CLOCK,
