@@ -191,11 +191,19 @@ final class MemberLease {
     long silentNanos(int index) {
         long nanos = heardNanos(index) + time.silenceNanos();
         if (!granted[index].equals(Deadline.PAST) || until.equals(Deadline.PAST)) return nanos;
-        return Math.min(
-                nanos,
-                Math.max(
-                        votersChangedNanos + time.patienceNanos() + roundTripNanos(),
-                        until.nanos() - time.silenceNanos()));
+        return Math.min(nanos, Math.max(giveUpNanos(votersChangedNanos), until.nanos() - time.silenceNanos()));
+    }
+
+    /** Returns when to stop waiting for the voters' answers to a request. They get at least one retry. */
+    long giveUpNanos(long askedNanos) {
+        return cutShort(retryNanos(askedNanos) + RETRY_NANOS / 3, askedNanos + time.patienceNanos() + roundTripNanos());
+    }
+
+    /** Returns when to end a wait for other voters: early if the lease might not survive it, but not before the earliest time. */
+    long cutShort(long earliestNanos, long endNanos) {
+        if (until.equals(Deadline.PAST)) return endNanos;
+        long urgentNanos = until.nanos() - time.silenceNanos() + time.patienceNanos();
+        return Math.max(earliestNanos, Math.min(endNanos, urgentNanos));
     }
 
     /** Returns when this voter has missed a renewal. */

@@ -138,12 +138,7 @@ final class StoreProposer implements Proposer {
     }
 
     private long endNanos(Waiting waiting) {
-        long turnNanos = turnNanos(waiting.untilNanos);
-        if (lease.until().equals(Deadline.PAST)) return turnNanos;
-        long urgentNanos = lease.until().nanos()
-                - lease.time().silenceNanos()
-                + lease.time().patienceNanos();
-        return Math.max(waiting.earliestNanos, Math.min(turnNanos, urgentNanos));
+        return lease.cutShort(waiting.earliestNanos, turnNanos(waiting.untilNanos));
     }
 
     /** Adds a step for each voter before this one, unless that is dropped by then. */
@@ -233,8 +228,7 @@ final class StoreProposer implements Proposer {
     private void resendOrWrite(Replicating replicating, RingContext context) {
         long now = context.nowNanos();
         Proposal proposal = replicating.accept.proposal();
-        if (now >= replicating.sinceNanos + lease.time().patienceNanos() + lease.roundTripNanos()
-                && !silent(now).isEmpty())
+        if (now >= lease.giveUpNanos(replicating.sinceNanos) && !silent(now).isEmpty())
             for (Process other : replicating.awaited) unackedNanos.putIfAbsent(other.id(), now);
         if (replicating.awaited.isEmpty() && voter.evict(proposal.evicted(), now)) {
             state = new Writing();

@@ -170,6 +170,19 @@ class ArbiterRingTest extends RingWithArbiter {
         assertKeepsItsLease(8, first, (first + 3) % 4);
     }
 
+    /** Each attempt to drop the crashed voters waits for an ack of one that has crashed since. */
+    @ParameterizedTest
+    @ValueSource(ints = {400, 500, 600})
+    void crashesThatFollowEachOtherForLongerThanALeaseCostTheSurvivorsNothing(int everyMillis) {
+        start(14, 1);
+        for (int i = 0; i < 12; i++) {
+            int victim = i;
+            cluster.after(Duration.ofMillis((long) i * everyMillis), () -> cluster.powerOff(victim));
+        }
+        assertKeepsItsLease(14, 12, 13);
+        assertOwnedWithin(0);
+    }
+
     @Test
     void aVoterThatCrashesJustAfterItsAckCostsTheSurvivorsNothing() {
         start(4, 1);

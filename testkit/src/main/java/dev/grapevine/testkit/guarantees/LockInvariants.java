@@ -25,6 +25,11 @@ final class LockInvariants {
     /** A hold of so many seconds, for which others wait in vain, is worth an alarm. */
     private static final double STUCK = 180;
 
+    private static final double HALF_A_LEASE = 2;
+
+    /** An attempt to drop voters that has failed, and one that succeeds. */
+    private static final double CASCADE_GAP = 0.6;
+
     private static final Set<Cause> OF_ONE_PROCESS = EnumSet.of(
             Cause.START,
             Cause.LEAVE,
@@ -85,12 +90,28 @@ final class LockInvariants {
             for (Tenure session : sessions)
                 if (session.covers(at - 1e-6) && session.owner.wasAwake(since, at + watched))
                     checks.require(
-                            session.to >= at + watched,
+                            session.to >= at + watched
+                                    || Excuse.CASCADE.applies(checks, isCascade(history, session.to)),
                             at,
                             session.resource,
                             () -> "the healthy " + session.owner + " loses its locks and its runs at " + session.to
                                     + " s");
         }
+    }
+
+    /** Returns whether voters with an arbiter had no time to agree on their successors, in all of a lease's last half. */
+    private static boolean isCascade(History history, double lostAt) {
+        double quietSince = lostAt - HALF_A_LEASE;
+        double[] faults = history.disturbances(Cause.CRASH, Cause.PAUSE).stream()
+                .mapToDouble(Disturbance::from)
+                .filter(at -> at > lostAt - HALF_A_LEASE && at < lostAt)
+                .sorted()
+                .toArray();
+        for (double at : faults) {
+            if (at - quietSince >= CASCADE_GAP) return false;
+            quietSince = at;
+        }
+        return lostAt - quietSince < CASCADE_GAP && Quorums.hasArbiter(history, lostAt);
     }
 
     /** A lease that another process has had by the time it is closed was lost. */
