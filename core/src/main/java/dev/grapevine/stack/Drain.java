@@ -18,8 +18,10 @@ import dev.grapevine.stack.DrainMessage.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 
 /**
@@ -273,7 +275,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
 
     private void finish(List<Item> items, ProtocolContext context, List<Effect<DrainMessage>> effects) {
         Invariant.check(deadlineNanos != NEVER, "a drain ends once");
-        List<String> unconfirmed = new ArrayList<>();
+        Set<String> unconfirmed = new LinkedHashSet<>();
         for (Item item : items) {
             SequenceRange range = item.range();
             long upTo = safeUpTo(item);
@@ -296,7 +298,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
         missing.sort(null);
         boolean isLast = context.liveMembers() - 1 <= count(Kind.LEAVING);
         effects.add(new Effect.Complete<>(
-                command, new Result(unconfirmed, missing, context.nowNanos() >= deadlineNanos, isLast)));
+                command, new Result(List.copyOf(unconfirmed), missing, context.nowNanos() >= deadlineNanos, isLast)));
         peers.clear();
         deadlineNanos = NEVER;
         nextPollNanos = NEVER;

@@ -196,7 +196,7 @@ public final class StateStore {
                 .filter(key -> !Checkpoint.isKey(key))
                 .map(key -> key.namespace().substring(1) + "/" + key.name()) // without the type prefix
                 .toList();
-        if (shown.isEmpty()) return "deletes";
+        if (shown.isEmpty()) return "deleted or overwritten keys";
         int more = log.countAfter(from, Integer.MAX_VALUE) - shown.size();
         return String.join(", ", shown) + (more > 0 ? " and " + more + " more" : "");
     }

@@ -189,6 +189,20 @@ class DrainTest {
         assertThat(cluster.node(0).leave().join().unconfirmed()).hasSize(3);
     }
 
+    @GrapevineTest(nodes = 4, seeds = 1)
+    void theOverwrittenWritesOfEarlierLeaversAreReportedOnce(SimulatedCluster cluster) {
+        for (int index = 3; index > 0; index--) {
+            cluster.node(index).state().lwwMap("m", Codec.STRING).put("k", "v").join();
+            cluster.node(index).close();
+        }
+
+        cluster.node(0).close();
+
+        assertThat(cluster.node(0).leave().join().unconfirmed())
+                .containsExactly(
+                        "writes to replicated state: deleted or overwritten keys", "writes to replicated state: m/k");
+    }
+
     @GrapevineTest(nodes = 2, seeds = 3)
     void aNodeThatHasNotJoinedYetJoinsToDrain(SimulatedCluster cluster) {
         Grapevine newcomer = cluster.add();
