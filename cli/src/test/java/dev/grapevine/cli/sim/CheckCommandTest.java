@@ -38,6 +38,15 @@ class CheckCommandTest {
         assertThat(report).content().contains("sold-once");
     }
 
+    /** One pod of three has lost power and stays listed, and a second restarts. The third may well be cut off from the first. */
+    @Test
+    void aCacheInAMinorityRaisesNoFalseAlarm() {
+        String plan =
+                "seed=21 members=3 caches kubernetes arbiter light-load settle(0,0,0) restart(1,300,2) restart(150,20,3)";
+
+        assertThat(check(0, "--replay", plan, "--list")).contains("CACHE_UNRELIABLE");
+    }
+
     @Test
     void aSearchThatKeepsGoingPrintsThePlanOfEveryFailure() {
         String printed = check(1, "--only tickets,partition --nodes 3 --seeds 6 --keep-going --no-shrink".split(" "));

@@ -299,7 +299,8 @@ final class HealthInvariants {
                     .filter(wait -> wait.caller() == node && wait.failure().isPresent())
                     .filter(wait -> wait.endedAt() > at - AFTERMATH && wait.endedAt() <= at)
                     .anyMatch(wait -> isDueToPodsThatAreDown(history, node, Kind.QUORUM_LOST, wait.endedAt()));
-        if (kind != Kind.ISOLATED && kind != Kind.STATE_LAGGING && kind != Kind.QUORUM_LOST) return false;
+        boolean isOfMinority = kind == Kind.QUORUM_LOST || kind == Kind.CACHE_UNRELIABLE;
+        if (kind != Kind.ISOLATED && kind != Kind.STATE_LAGGING && !isOfMinority) return false;
         Map<String, Instance> latest = new HashMap<>();
         Set<String> restarted = new HashSet<>();
         for (Instance process : history.instances())
@@ -313,7 +314,7 @@ final class HealthInvariants {
                 .count();
         long crashed =
                 down.stream().filter(pod -> pod.stoppedAt() == pod.endedAt()).count();
-        return kind == Kind.QUORUM_LOST
+        return isOfMinority
                 ? crashed > peers
                 : peers == 0 && down.stream().anyMatch(pod -> pod.endedAt() < at - AFTERMATH);
     }
