@@ -109,7 +109,7 @@ final class Planner {
     Configuration plan(Process self, Set<Long> expired, Set<Long> overdue, Set<Long> reachable, boolean arbiterWorks) {
         Map<String, Entry> byName = entries(expired);
         List<Entry> entries = List.copyOf(byName.values());
-        boolean isSteady = entries.stream().noneMatch(entry -> overdue.contains(entry.id()));
+        boolean isSteady = isSteady(entries, overdue);
         Configuration next = next(current.targetVoters(), current.voters(), entries, 0);
         if (!canHandOver(entries) || !isSteady && current.voters().stream().noneMatch(this::isLeaving)) return next;
         int arbiter =
@@ -135,11 +135,16 @@ final class Planner {
         List<Entry> entries = List.copyOf(entries(expired).values());
         List<Entry> incumbents = new ArrayList<>();
         List<Entry> spares = new ArrayList<>();
+        // A new voter voids the renewals that are under way, and a member without a vote cannot drop the next that
+        // crashes.
+        boolean mayAdd = silent.isEmpty()
+                && (isSteady(entries, overdue)
+                        || entries.size() <= current.targetVoters()
+                        || !processes(entries).contains(self));
         for (Entry entry : entries)
             if (current.voterIndex(entry.id()) >= 0) {
                 if (!silent.contains(entry.id())) incumbents.add(entry);
-            } else if (silent.isEmpty() && connected.contains(entry.id()) && !overdue.contains(entry.id()))
-                spares.add(entry);
+            } else if (mayAdd && connected.contains(entry.id()) && !overdue.contains(entry.id())) spares.add(entry);
         boolean isLeaving = !processes(incumbents).contains(self);
         if (isLeaving && !incumbents.isEmpty()) return null;
         List<Process> voters = new ArrayList<>(
@@ -162,6 +167,10 @@ final class Planner {
                         .filter(voter -> members.contains(voter) && connected.contains(voter.id()) || isLeaving(voter))
                         .count()
                 >= current.paxosQuorum();
+    }
+
+    private static boolean isSteady(List<Entry> entries, Set<Long> overdue) {
+        return entries.stream().noneMatch(entry -> overdue.contains(entry.id()));
     }
 
     private boolean isLeaving(Process voter) {

@@ -242,7 +242,10 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
     record Proposal(ConfigurationDelta next, List<Long> evicted) implements Encodable {
         static final Proposal NONE = new Proposal(ConfigurationDelta.NONE, List.of());
 
-        /** Tells the voters, the top of the tree, and those who asked for their removal. Others learn of theirs when they renew. */
+        /**
+         * Tells the voters, the top of the tree, and those who asked for their removal. Others learn of theirs when they renew.
+         * With an arbiter, a member that loses its vote may have held up all leases, and may be a parent, so all are told.
+         */
         void announce(Configuration current, RingContext context) {
             if (!evicted.isEmpty()) CoverageProbe.MEMBER_EVICTED.hit();
             Configuration chosen = next.applyTo(current);
@@ -252,6 +255,10 @@ public record RingMessage(long ring, RingMessage.Body body) implements Encodable
                 for (Process voter : configuration.voters()) members.add(voter.name());
             for (Entry entry : current.entries())
                 if (chosen.indexOf(entry.name()) < 0 && !evicted.contains(entry.id())) members.add(entry.name());
+            if (chosen.hasArbiter()
+                    && current.voters().stream()
+                            .anyMatch(voter -> chosen.voterIndex(voter.id()) < 0 && chosen.entry(voter.id()) != null))
+                for (Entry entry : chosen.entries()) members.add(entry.name());
             for (String member : members) context.send(member, new Commit(List.of(next)));
         }
 

@@ -177,7 +177,7 @@ final class StoreProposer implements Proposer {
             if (next != null && (mustLead || planner.differs(next)))
                 return new Proposal(ConfigurationDelta.between(current, next.ledBy(self())), List.copyOf(expired));
         }
-        hasNews = false;
+        hasNews = hasNews && !voter.overdue(now).isEmpty(); // new voters may be waiting for those
         long checkNanos = expiryNanos;
         for (int i = 0; i < current.voters().size(); i++) checkNanos = Math.min(checkNanos, silentNanos(i));
         state = new Idle(checkNanos > now ? checkNanos : now + MemberLease.RETRY_NANOS);

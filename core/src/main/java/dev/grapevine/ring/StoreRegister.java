@@ -2,9 +2,7 @@ package dev.grapevine.ring;
 
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Invariant;
-import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
-import dev.grapevine.ring.RingMessage.Commit;
 import dev.grapevine.ring.RingMessage.Proposal;
 import dev.grapevine.ring.RingMessage.Renewal;
 import java.util.List;
@@ -179,11 +177,7 @@ final class StoreRegister {
         state = new Idle();
         if (!isChosen) return;
         heartbeatNanos = context.nowNanos() + heartbeatIntervalNanos;
-        if (writing.replaces == null || writing.proposal.next().isWhole())
-            writing.proposal.announce(configuration, context);
-        else
-            for (Entry entry : writing.next.entries()) // their leases are about to end
-            context.send(entry.name(), new Commit(List.of(writing.proposal.next())));
+        writing.proposal.announce(configuration, context);
     }
 
     /**

@@ -183,6 +183,21 @@ class ArbiterRingTest extends RingWithArbiter {
         assertOwnedWithin(0);
     }
 
+    /** The voters change several times, and members without a vote must renew in between. Their parents may have crashed. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("slow")
+    void aZoneThatGoesDownWithinSecondsCostsMembersWithoutAVoteNothing(long seed) {
+        options = RingOptions.exclusive();
+        start(60, seed);
+        Random random = new Random(new SplittableRandom(seed).nextLong());
+        int[] shuffled = random.ints(0, 60).distinct().limit(60).toArray();
+        for (int victim : Arrays.copyOf(shuffled, 20))
+            cluster.after(Duration.ofMillis(random.nextInt(3_000)), () -> cluster.powerOff(victim));
+        assertKeepsItsLease(10, Arrays.copyOfRange(shuffled, 20, 60));
+        assertOwnedWithin(0);
+    }
+
     @Test
     void aVoterThatCrashesJustAfterItsAckCostsTheSurvivorsNothing() {
         start(4, 1);
