@@ -220,7 +220,7 @@ class ConsulOutageDrillIT {
         setStabilizationTime("1h"); // only Consul Enterprise keeps such a server from being promoted
         cluster.start(4, "server = true, non_voting_server = true");
         awaitNonVoter(4);
-        health(0);
+        awaitHealthy(); // the leader lists a server before gossip has told the others of it
         within(LIMIT).untilAsserted(() -> healthOf(cluster.network.address(1) + ":8302", 0, IGNORE));
         cluster.run(3, "leave");
         cluster.awaitServing(1, true);
