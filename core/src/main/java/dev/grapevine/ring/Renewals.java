@@ -58,14 +58,18 @@ final class Renewals {
                 batcher == null || renewal.epoch() != configuration.epoch() ? null : batcher.onResponse(renewal);
         if (batch == null) return;
         long now = context.nowNanos();
-        // Each member renews in step with its parent, so that a whole subtree needs one batch.
-        if (renewal.nextMillis() > 0 && renewal.nextMillis() * 1_000_000L <= time.renewNanos() && holder.isLeased())
-            renewNanos = now + renewal.nextMillis() * 1_000_000L;
+        Address self = context.node().self().address();
+        // Each member renews in step with its parent, so that a whole subtree needs one batch. Only the response to its
+        // own renewal sets the next, or those to a faster child would put it off again and again.
+        if (batch.requests.stream().anyMatch(request -> request.from().equals(self))
+                && renewal.nextMillis() > 0
+                && renewal.nextMillis() * 1_000_000L <= time.renewNanos()
+                && holder.isLeased()) renewNanos = now + renewal.nextMillis() * 1_000_000L;
         int nextMillis = Math.clamp((renewNanos - now) / 1_000_000, 0, time.millis());
         for (RenewalBatcher.Request request : batch.requests) {
             BatchRenewal response = new BatchRenewal(
                     renewal.epoch(), request.body().round(), batch.grantedBy, batch.maxMillis, nextMillis);
-            if (request.from().equals(context.node().self().address())) {
+            if (request.from().equals(self)) {
                 CoverageProbe.RENEWAL_BATCHED.hit();
                 lease.onRenewal(response, now);
                 holder.onGrant();

@@ -16,6 +16,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A ring with a quorum that is large enough to renew through a tree. A parent's fault must cost nobody else a lease. */
 class BatchedLeasesTest {
@@ -104,6 +106,17 @@ class BatchedLeasesTest {
         List<Integer> busiest = byLoad(-1);
         for (int other : busiest.subList(1, 7)) cluster.disconnect(busiest.getFirst(), other);
         assertLeased(ofSeconds(10), busiest.getFirst());
+    }
+
+    /** The response to a faster child reaches a slow parent before its own renewal is due, and must not put that off. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    @Tag("slow")
+    void clocksThatRunAtDifferentRatesCostNoLease(int slowThird) {
+        start(builder -> builder);
+        for (int i = 0; i < MEMBERS; i++)
+            cluster.simulation().drift(cluster.host(i), i % 3 == slowThird ? -45_000_000 : 45_000_000);
+        assertLeased(ofSeconds(30), -1);
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
+import dev.grapevine.testkit.history.Lifecycle;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -75,17 +76,20 @@ final class LockInvariants {
         }
     }
 
-    /** Looks at the leases that were held when another process crashed or paused, and nothing but such things happened. */
+    /** Looks at the leases that were held when another process crashed or paused or clocks began to drift, and nothing but such things happened. */
     private static void othersCostNoLease(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         double watched = WATCHED * history.setup().slowness();
-        for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE)) {
+        boolean onlyDrifts = history.events(Lifecycle.ClockJumped.class).isEmpty();
+        for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE, Cause.CLOCK)) {
             double at = fault.from();
             double since = history.lastHealthy(at);
             List<Disturbance> all = history.disturbances(since, at + watched);
             if (since == 0
                     || at + watched > history.now()
-                    || !all.stream().allMatch(other -> OF_ONE_PROCESS.contains(other.cause()))) continue;
+                    || !all.stream()
+                            .allMatch(other -> OF_ONE_PROCESS.contains(other.cause())
+                                    || onlyDrifts && other.cause() == Cause.CLOCK)) continue;
             if (!Quorums.hasArbiter(history, at) && Quorums.hasLostQuorum(history, at, at + watched)) continue;
             for (Tenure session : sessions)
                 if (session.covers(at - 1e-6) && session.owner.wasAwake(since, at + watched))
