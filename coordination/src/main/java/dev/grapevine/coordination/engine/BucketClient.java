@@ -34,7 +34,6 @@ public final class BucketClient {
         final Callback callback;
         boolean isSent; // to the owner of this epoch
         boolean hasFallenBack;
-        long firstEpoch = Long.MAX_VALUE; // in which it was sent
         String candidate = ""; // the last that was called directly
 
         Pending(Charge charge, boolean failsOpen, long timeoutNanos, Callback callback) {
@@ -47,7 +46,6 @@ public final class BucketClient {
         void send() {
             if (isSent || hasFallenBack || !group.hasLease()) return;
             isSent = true;
-            firstEpoch = Math.min(firstEpoch, group.view.epoch());
             group.send(owner(charge), new GroupMessage.Take(id, charge));
         }
 
@@ -155,15 +153,6 @@ public final class BucketClient {
         if (request.failsOpen && result.waitNanos() > 0)
             refusals.onRefused(request.charge, result.waitNanos(), group.nowNanos);
         request.end(result, isDirect);
-    }
-
-    /** A decision holds whatever its epoch. To ask again would charge the bucket again, until the request refuses itself. */
-    void onFrameOfOtherEpoch(Frame frame) {
-        for (GroupMessage message : frame.messages())
-            if (message instanceof GroupMessage.Taken taken
-                    && !taken.result().equals(ChargeResult.UNDECIDED)
-                    && pending.get(taken.id()) instanceof Pending request
-                    && request.firstEpoch <= frame.epoch()) onResult(taken.id(), taken.result(), false);
     }
 
     void onCallFailed(String member) {

@@ -2,10 +2,13 @@ package dev.grapevine.coordination.engine;
 
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
+import dev.grapevine.protocol.MemberTree;
+import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
 import java.nio.LongBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,9 +19,12 @@ final class BucketOwner {
 
     private record Deferred(String member, GroupMessage.Take take) {}
 
+    private record RequestId(String member, long id) {}
+
     private final Group group;
     private final TokenBuckets buckets;
     private final ArrayDeque<Deferred> deferred = new ArrayDeque<>(); // until the sync
+    private final Map<RequestId, GroupMessage.Taken> resent = new LinkedHashMap<>(); // not acked in earlier epochs
     private List<OwnerTable.Participant> placedFor = List.of(); // among these, all buckets here are this node's
 
     BucketOwner(Group group, TokenBuckets buckets) {
@@ -26,7 +32,9 @@ final class BucketOwner {
         this.buckets = buckets;
     }
 
+    /** A member repeats its request in each epoch until it has the decision, and must not be charged again. */
     void onTake(String from, GroupMessage.Take take) {
+        if (!resent.isEmpty() && resent.containsKey(new RequestId(from, take.id()))) return;
         if (group.barrier.ensureComplete()
                 || group.hasRetained(Charge.slotOf(take.charge().key())))
             group.send(from, new GroupMessage.Taken(take.id(), buckets.take(take.charge(), group.nowNanos)));
@@ -54,14 +62,30 @@ final class BucketOwner {
             buckets.merge(words[i], words[i + 1], words[i + 2], group.nowNanos);
     }
 
-    /** Takes back the buckets that may not have arrived, before the channels are dropped. */
-    void beforeEpoch() {
+    /** Takes back the buckets and decisions that may not have arrived, before the channels are dropped. */
+    void beforeEpoch(GroupView before) {
+        resent.clear();
         for (Channel channel : group.channels.values())
             for (GroupMessage message; (message = channel.unacked.poll()) != null; )
                 if (message instanceof GroupMessage.Buckets unsent) {
                     onBuckets(unsent);
                     placedFor = List.of();
-                }
+                } else if (message instanceof GroupMessage.Taken taken
+                        && !taken.result().equals(ChargeResult.UNDECIDED)
+                        && isSameProcess(channel.peer, before.tree(), group.view.tree()))
+                    resent.put(new RequestId(channel.peer, taken.id()), taken);
+    }
+
+    private static boolean isSameProcess(String member, MemberTree before, MemberTree now) {
+        int then = before.position(member);
+        int position = now.position(member);
+        return then >= 0
+                && position >= 0
+                && before.peer(then).id() == now.peer(position).id();
+    }
+
+    void resendDecisions() {
+        resent.forEach((request, taken) -> group.send(request.member, taken));
     }
 
     void onEpoch() {

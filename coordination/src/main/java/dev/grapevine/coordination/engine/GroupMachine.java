@@ -119,7 +119,7 @@ public final class GroupMachine {
         group.view = view;
         if (group.hasLease()) direct.setOwners(view.owners());
         if (view.epoch() != before.epoch() || !view.members().equals(before.members())) {
-            bucketOwner.beforeEpoch();
+            bucketOwner.beforeEpoch(before);
             group.onEpoch();
             lockTable.onEpoch();
             registers.onEpoch();
@@ -127,6 +127,7 @@ public final class GroupMachine {
             bucketOwner.onEpoch();
             limits.onEpoch();
             group.startHandOver();
+            bucketOwner.resendDecisions(); // the hand-over does not wait for these
         } else if (view.session() != before.session()) {
             locks.onSessionStarted();
             limits.onSessionStarted();
@@ -154,10 +155,7 @@ public final class GroupMachine {
                     0,
                     0,
                     request.messages().stream().map(this::answerDirectly).toList());
-        if (request.epoch() != group.view.epoch() || !group.isMember(from)) {
-            limits.onFrameOfOtherEpoch(request);
-            return Frame.NONE;
-        }
+        if (request.epoch() != group.view.epoch() || !group.isMember(from)) return Frame.NONE;
         Channel channel = group.channel(from);
         deliver(channel, request);
         return channel.frame(group.nowNanos);
@@ -187,10 +185,7 @@ public final class GroupMachine {
             return;
         }
         Channel channel = group.channels.get(from);
-        if (channel == null || request.epoch() != group.view.epoch()) {
-            limits.onFrameOfOtherEpoch(response);
-            return;
-        }
+        if (channel == null || request.epoch() != group.view.epoch()) return;
         channel.onCallEnded(
                 response.epoch() == request.epoch() && response.received() > request.first(), group.nowNanos);
         if (response.epoch() == request.epoch()) deliver(channel, response);

@@ -29,10 +29,14 @@ class GroupMachineTest {
     }
 
     private static GroupView view(long epoch, String peer) {
+        return view(epoch, peer, 2);
+    }
+
+    private static GroupView view(long epoch, String peer, long process) {
         return new GroupView(
                 epoch,
                 List.of("a", peer),
-                new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer(peer, 2, 0, 1)), 0, Limits.DEFAULT),
+                new MemberTree(List.of(new Peer("a", 1, 0, 1), new Peer(peer, process, 0, 1)), 0, Limits.DEFAULT),
                 new OwnerTable(List.of(new OwnerTable.Participant("a", 1, ""))),
                 List.of("a", peer),
                 List.of(),
@@ -161,21 +165,33 @@ class GroupMachineTest {
         assertThat(machine.silentMembers()).isEmpty();
     }
 
+    /** Lets "b" end the barrier of an epoch and ask for a token, and returns the decisions. It acks none. */
+    private static List<GroupMessage> ask(GroupMachine owner, GroupView view, long id) {
+        owner.begin(view, 0, 0);
+        owner.end();
+        GroupMessage take = new GroupMessage.Take(id, new Charge(7, SECOND, 3, 1));
+        GroupMessage handedOver = new GroupMessage.HandedOver(view.tree().all());
+        Frame response = owner.onRequest(
+                "b", new Frame(view.epoch(), 0, 0, List.of(new GroupMessage.Synced(), handedOver, take)));
+        return response.messages().stream()
+                .filter(GroupMessage.Taken.class::isInstance)
+                .toList();
+    }
+
     @Test
-    void aDecisionCountsAlsoIfItsEpochHasEndedButNotOneFromBeforeItsRequest() {
-        GroupMachine machine = machine();
-        machine.begin(view(2), 0, 0);
-        List<ChargeResult> results = new ArrayList<>();
-        machine.limits().take(new Charge(7, SECOND, 1, 1), true, SECOND, (result, isFallback) -> results.add(result));
-        machine.end();
-        machine.begin(view(3), 0, 0);
+    void aRequestThatIsRepeatedInEachEpochTakesOneToken() {
+        GroupMachine owner = machine();
+        GroupMessage first = new GroupMessage.Taken(1, new ChargeResult(2, 0));
+        for (long epoch = 1; epoch <= 5; epoch++)
+            assertThat(ask(owner, view(epoch), 1)).containsExactly(first);
+        assertThat(ask(owner, view(6), 2)).containsExactly(first, new GroupMessage.Taken(2, new ChargeResult(1, 0)));
+    }
 
-        // The first is for an earlier process, whose ids were the same.
-        for (int epoch = 1; epoch <= 2; epoch++)
-            machine.onRequest(
-                    "b", new Frame(epoch, 0, 0, List.of(new GroupMessage.Taken(1, new ChargeResult(epoch, 0)))));
-
-        assertThat(results).containsExactly(new ChargeResult(2, 0));
+    @Test
+    void aRestartedMemberGetsNoDecisionOfItsEarlierProcess() {
+        GroupMachine owner = machine();
+        ask(owner, view(1), 1);
+        assertThat(ask(owner, view(2, "b", 3), 1)).containsExactly(new GroupMessage.Taken(1, new ChargeResult(1, 0)));
     }
 
     @Test
