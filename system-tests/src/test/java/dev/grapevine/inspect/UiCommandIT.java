@@ -130,7 +130,7 @@ class UiCommandIT {
     /** Waits until the graph draws exactly these nodes, each as its name, its status and its note. */
     private static void awaitGraph(Page page, String expected) {
         page.waitForFunction("""
-                expected => expected === document.querySelector('.drawing')._cyreg.cy.nodes('[name]')
+                expected => expected === document.querySelector('.drawing')?._cyreg?.cy.nodes('[name]')
                     .map(node => node.data('title')).sort().join('; ')""", expected);
     }
 
