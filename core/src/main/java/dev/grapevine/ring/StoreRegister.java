@@ -186,11 +186,15 @@ final class StoreRegister {
      */
     private long replaceVoters(RingContext context) {
         long now = context.nowNanos();
-        long silentNanos = lease.lastHeardNanos() + lease.time().silenceNanos();
+        long heardNanos = lease.lastHeardNanos();
+        // The lease ends with the grant of the first voter that crashed, which may be long before the last one.
+        long silentNanos = lease.cutShort(0, heardNanos + lease.time().silenceNanos());
         if (now < silentNanos) return silentNanos;
         if (!client.isCurrent() || client.endedNanos() < silentNanos) readAfter(silentNanos);
         else if (client.record().epoch() == configuration.epoch() && isOurs() && !isWriting()) {
-            long missedNanos = client.firstSeenNanos() + heartbeatIntervalNanos * 9 / 8;
+            long missedNanos = Math.max(
+                    client.firstSeenNanos() + heartbeatIntervalNanos * 9 / 8,
+                    heardNanos + lease.time().overdueNanos());
             if (now < missedNanos) return missedNanos;
             CoverageProbe.VOTERS_REPLACED.hit();
             Configuration next = configuration.inheritedBy(

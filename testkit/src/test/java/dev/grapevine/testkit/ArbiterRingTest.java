@@ -93,13 +93,18 @@ class ArbiterRingTest extends RingWithArbiter {
         assertOwnedWithin(6);
     }
 
-    @Test
+    /** The first crash stops the renewals, but voters go on responding until the last. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 40, 80})
     @Tag("slow")
-    void membersWithoutAVoteKeepTheirLeasesWhenAllVotersCrash() {
+    void membersWithoutAVoteKeepTheirLeasesWhenAllVotersCrash(int everyMillis) {
         start(25, 1);
         for (int i = 0; i < 2; i++) cluster.add();
         run(10);
-        for (int i = 0; i < 25; i++) cluster.powerOff(i);
+        for (int i = 0; i < 25; i++) {
+            int victim = i;
+            cluster.after(Duration.ofMillis((long) i * everyMillis), () -> cluster.powerOff(victim));
+        }
         assertKeepsItsLease(GRACE, 25, 26);
         assertThat(keysOf(25) + keysOf(26)).as("the voters may only be cut off").isLessThan(KEYS.size());
         assertKeepsItsLease(TAKEOVER + 4 - GRACE, 25, 26);
