@@ -75,7 +75,7 @@ final class ClockFaults {
                             * (i < EXTREME_CLOCKS ? maxPpb : fault.random.nextLong(maxPpb)));
         fault.lasting(Math.min(fault.seconds, MAX_DRIFT_SECONDS))
                 .disturb(
-                        Cause.CLOCK,
+                        Cause.DRIFT,
                         Topology.all(),
                         "clock rates differ by up to 9 %",
                         () -> machines.forEach(machine -> cluster.clocks.setDrift(machine, 0)));

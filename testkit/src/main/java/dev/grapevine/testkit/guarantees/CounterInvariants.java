@@ -149,7 +149,7 @@ final class CounterInvariants {
     }
 
     private static void expiryLeavesNothing(History history, Checks checks) {
-        if (history.had(0, history.now(), Cause.CLOCK)) return;
+        if (history.had(0, history.now(), Cause.CLOCK, Cause.DRIFT)) return;
         // The values of these workloads may be expiring just now.
         boolean allHaveExpired =
                 Collections.disjoint(history.setup().workloads(), Set.of("expiry", "sessions", "jobs"));

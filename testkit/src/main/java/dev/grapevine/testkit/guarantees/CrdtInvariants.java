@@ -67,7 +67,7 @@ final class CrdtInvariants {
             Call<Put> before = last.put(put.operation().register(), put);
             if (before != null) lastButOneAt.put(put.operation().register(), before.invokedAt());
         }
-        boolean clocksAgree = !history.had(0, history.now(), Cause.CLOCK);
+        boolean clocksAgree = !history.had(0, history.now(), Cause.CLOCK, Cause.DRIFT);
         List<Event<Contents>> ends = Contents.of(history, RegisterWorkload.REGISTERS);
         for (Call<Put> put : Values.ofSurvivors(history, Put.class))
             for (Event<Contents> end : ends) {
@@ -177,7 +177,8 @@ final class CrdtInvariants {
 
     /** Returns whether the first write has the lower timestamp, because it was earlier and no clock was wrong. */
     private static boolean precedes(History history, Call<?> first, Call<?> second) {
-        return first.endedAt() + CLOCK_ERROR < second.invokedAt() && !history.had(0, second.endedAt(), Cause.CLOCK);
+        return first.endedAt() + CLOCK_ERROR < second.invokedAt()
+                && !history.had(0, second.endedAt(), Cause.CLOCK, Cause.DRIFT);
     }
 
     private static void observedRemove(History history, Checks checks) {

@@ -153,7 +153,7 @@ final class ExpiryInvariants {
         double since = process.startedAt();
         long millis = process.startedAtMillis();
         long latest = 0;
-        double drifting = history.disturbances(0, to, Cause.CLOCK).stream()
+        double drifting = history.disturbances(0, to, Cause.DRIFT).stream()
                 .mapToDouble(fault -> Math.min(fault.to(), to) - fault.from())
                 .sum();
         for (Event<Lifecycle.ClockJumped> jump : history.events(Lifecycle.ClockJumped.class)) {
@@ -263,7 +263,8 @@ final class ExpiryInvariants {
     }
 
     private static void expiryFreesQuota(History history, Checks checks) {
-        if (history.had(0, history.now(), Cause.CLOCK) || history.setup().has(Option.LARGE_STATE)) return;
+        if (history.had(0, history.now(), Cause.CLOCK, Cause.DRIFT)
+                || history.setup().has(Option.LARGE_STATE)) return;
         for (Call<Cache> write : history.calls(Cache.class))
             checks.require(
                     write.failure()

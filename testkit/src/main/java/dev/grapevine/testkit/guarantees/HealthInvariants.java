@@ -218,13 +218,13 @@ final class HealthInvariants {
         if (reason.kind() == Kind.STATE_SET_ASIDE) return true;
         // A wrong clock makes jobs late, and lets values live longer.
         if (reason.kind() == Kind.JOB_OVERDUE || reason.kind() == Kind.COLLECTION_FULL)
-            return history.had(0, report.at(), Cause.CLOCK);
+            return history.had(0, report.at(), Cause.CLOCK, Cause.DRIFT);
         if (reason.kind() == Kind.SEPARATION_SHORTENED) return SeparationInvariants.mayLackMemory(history);
         // It lasts until the job's next success. A group that has stopped starts no run, and wrong clocks delay them.
         if (reason.kind() == Kind.JOB_FAILING)
             return reason.affected().equals(List.of(JobWorkload.NIGHTLY))
                             && JobInvariants.mayHaveFailed(history, checks)
-                    || history.had(0, report.at(), Cause.CLOCK)
+                    || history.had(0, report.at(), Cause.CLOCK, Cause.DRIFT)
                     || mayHaveStopped(history, report.at() - History.SETTLING);
         if (reason.kind() == Kind.DEFINITIONS_DIFFER) return RateLimitWorkload.mayDiffer(history, report.at());
         // Members that have ended in silence may run on, for all that the others know.

@@ -30,6 +30,8 @@ import java.util.stream.Stream;
 
 /** Scheduled jobs. */
 final class JobInvariants {
+    private static final double MAX_RATE_DIFFERENCE = 0.09;
+
     private static final long MAX_CLOCK_STEP_MILLIS = Duration.ofHours(3).toMillis();
 
     /** For the group to learn that a clock is right again: a choice, of several lease renewals. */
@@ -214,8 +216,19 @@ final class JobInvariants {
             double to = i == runs.size() ? history.now() : runs.get(i).at();
             double since = to - 3 * JobWorkload.PERIOD;
             if (GroupWorkload.isAvailable(history, sessions, Math.max(since, 0), to))
-                checks.require(from >= since, to, JobWorkload.ONCE, () -> "the job has not run since " + from + " s");
+                checks.require(
+                        from >= since - driftedSeconds(history, to),
+                        to,
+                        JobWorkload.ONCE,
+                        () -> "the job has not run since " + from + " s");
         }
+    }
+
+    /** Returns how far drift may have taken the clocks apart. All are wrong then, so a schedule waits after the fast ones led. */
+    private static double driftedSeconds(History history, double until) {
+        return history.disturbances(0, until, Cause.DRIFT).stream()
+                .mapToDouble(drift -> MAX_RATE_DIFFERENCE * (Math.min(drift.to(), until) - drift.from()))
+                .sum();
     }
 
     private static void retriesFinish(History history, Checks checks) {

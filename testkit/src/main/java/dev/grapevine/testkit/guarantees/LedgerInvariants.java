@@ -97,7 +97,13 @@ final class LedgerInvariants {
                         () -> Excuse.EARLIER_NEWCOMER.applies(
                                         checks, keys.containsAll(vouchedFor(history, common, history.now())))
                                 || Excuse.COLD_START.applies(checks, ColdStarts.happenedAfter(history, common.at()))
-                                || (history.had(common.at(), history.now(), Cause.PARTITION, Cause.PAUSE, Cause.CLOCK)
+                                || (history.had(
+                                                        common.at(),
+                                                        history.now(),
+                                                        Cause.PARTITION,
+                                                        Cause.PAUSE,
+                                                        Cause.CLOCK,
+                                                        Cause.DRIFT)
                                                 || ColdStarts.laterInstallationArrived(history, common.at()))
                                         && ColdStarts.excusesSetAside(history, checks));
             }

@@ -10,7 +10,6 @@ import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
-import dev.grapevine.testkit.history.Lifecycle;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -31,11 +30,12 @@ final class LockInvariants {
     /** An attempt to drop voters that has failed, and one that succeeds. */
     private static final double CASCADE_GAP = 0.6;
 
-    private static final Set<Cause> OF_ONE_PROCESS = EnumSet.of(
+    private static final Set<Cause> HARMLESS_TO_OTHERS = EnumSet.of(
             Cause.START,
             Cause.LEAVE,
             Cause.CRASH,
             Cause.PAUSE,
+            Cause.DRIFT,
             Cause.STUCK_PODS,
             Cause.SLOW_LISTENERS,
             Cause.THROWING_CODE,
@@ -80,16 +80,13 @@ final class LockInvariants {
     private static void othersCostNoLease(History history, Checks checks) {
         List<Tenure> sessions = GroupWorkload.sessions(history);
         double watched = WATCHED * history.setup().slowness();
-        boolean onlyDrifts = history.events(Lifecycle.ClockJumped.class).isEmpty();
-        for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE, Cause.CLOCK)) {
+        for (Disturbance fault : history.disturbances(Cause.CRASH, Cause.PAUSE, Cause.DRIFT)) {
             double at = fault.from();
             double since = history.lastHealthy(at);
             List<Disturbance> all = history.disturbances(since, at + watched);
             if (since == 0
                     || at + watched > history.now()
-                    || !all.stream()
-                            .allMatch(other -> OF_ONE_PROCESS.contains(other.cause())
-                                    || onlyDrifts && other.cause() == Cause.CLOCK)) continue;
+                    || !all.stream().allMatch(other -> HARMLESS_TO_OTHERS.contains(other.cause()))) continue;
             if (!Quorums.hasArbiter(history, at) && Quorums.hasLostQuorum(history, at, at + watched)) continue;
             for (Tenure session : sessions)
                 if (session.covers(at - 1e-6) && session.owner.wasAwake(since, at + watched))

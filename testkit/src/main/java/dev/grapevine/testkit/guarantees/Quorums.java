@@ -222,7 +222,7 @@ final class Quorums {
         return Excuse.FORGOTTEN_TOKENS.applies(
                 checks,
                 !hasArbiter(history, from)
-                        && history.had(0, at, Cause.CLOCK)
+                        && history.had(0, at, Cause.CLOCK, Cause.DRIFT)
                         && ended > 0
                         && ended + cutOff(history, since, at).size() > tolerated(history, since));
     }

@@ -37,7 +37,7 @@ final class SeparationInvariants {
         double apart = apartSince(history, at);
         // A member that only lags keeps its state, however long that lasts.
         double since = apart < at ? laggingSince(history, apart) : apart;
-        double window = mayLackMemory(history) || history.had(0, at, Cause.CLOCK)
+        double window = mayLackMemory(history) || history.had(0, at, Cause.CLOCK, Cause.DRIFT)
                 ? StateSettings.MIN_SEPARATION_NANOS / 1e9
                 : history.setup().maxSeparation();
         checks.require(

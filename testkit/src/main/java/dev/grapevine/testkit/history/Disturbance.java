@@ -18,8 +18,10 @@ public final class Disturbance {
         PARTITION,
         /** The network loses or delays packets in any other way. */
         NETWORK,
-        /** A wall clock jumps, or clocks drift. */
+        /** A wall clock jumps. */
         CLOCK,
+        /** The clocks' rates differ by up to 9 %. What they gain or lose stays. */
+        DRIFT,
         /** The arbiter answers every call within its timeout, but slowly. */
         SLOW_ARBITER,
         /** Calls of the arbiter fail or time out, and may take effect all the same. */

@@ -245,6 +245,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Two of three clocks have gained 42 s by drift. Their side of a partition runs the schedule ahead, and then it waits. */
+    @Test
+    @Tag("nightly")
+    void clocksThatHaveDriftedApartAreNoMinority() {
+        new Checker()
+                .replay(
+                        "seed=9620489 members=3 jobs locks rate-limits rings new-addresses kubernetes plain-listing early-reaping short-grace-period three-voters one-ring reordering clock-drift(2.266,944.842,1) rollout(0.005,0.006,2) settle(0,0,0) partition(1.947,13.479,4)")
+                .assertPassed();
+    }
+
     /** The count of one burst came late, and had the tombstones of the next. */
     @Test
     @Tag("nightly")
