@@ -115,7 +115,8 @@ record RedisReads(RedisTopology cluster, RedisTopology earlier, Condition.Builde
     private boolean hasRefused(RedisNodeLine master, String error, List<String> harmless) {
         RedisReply now = cluster.replyOf(master);
         RedisReply before = earlier.replyOf(master);
-        String statistics = COMMAND + "(" + String.join("|", harmless) + ")(\\|.*)?"; // with their subcommands
+        // With their subcommands. A replica that is refused shows as a replication link that is down.
+        String statistics = COMMAND + "(replconf|psync|sync|" + String.join("|", harmless) + ")(\\|.*)?";
         long explained = now.info().keySet().stream()
                 .filter(Pattern.compile(statistics).asMatchPredicate())
                 .mapToLong(field -> now.number(field, "rejected_calls") - before.number(field, "rejected_calls"))
