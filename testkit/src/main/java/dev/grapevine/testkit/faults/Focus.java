@@ -208,9 +208,9 @@ enum Focus {
                 };
             case MESSAGES ->
                 switch (kind) {
-                    case CRASH -> 25;
-                    case PARTITION, LOSS, NO_TCP, RESTART -> 15;
-                    case ONE_WAY, FIREWALL, SLOW_LISTENERS, SCALE_OUT, SHIFTING_PARTITION, PAUSE, STOP -> 7;
+                    case CRASH, STOP -> 25;
+                    case PARTITION, LOSS, NO_TCP, RESTART, ROLLOUT -> 15;
+                    case ONE_WAY, FIREWALL, SLOW_LISTENERS, SCALE_OUT, SHIFTING_PARTITION, PAUSE -> 7;
                     default -> 1;
                 };
             case ALL -> kind == FaultKind.PARTITION ? 8 : 1;
