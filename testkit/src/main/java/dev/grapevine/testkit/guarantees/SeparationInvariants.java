@@ -63,12 +63,18 @@ final class SeparationInvariants {
 
     /** Only the wall clock tells the age of what a process has written that never joined. */
     private static boolean hasMisdatedDisk(History history, Instance member) {
-        return history.events(Lifecycle.ClockJumped.class).stream()
-                .map(Event::instance)
-                .anyMatch(earlier -> earlier.id() < member.id()
-                        && !earlier.isReady()
+        return history.instances().subList(0, member.id()).stream()
+                .anyMatch(earlier -> !earlier.isReady()
                         && earlier.pod().disk() != Pod.NO_DISK
-                        && earlier.pod().disk() == member.pod().disk());
+                        && earlier.pod().disk() == member.pod().disk()
+                        && hadWrongClock(history, earlier));
+    }
+
+    private static boolean hadWrongClock(History history, Instance process) {
+        double behindSeconds = process.startedAt()
+                - (process.startedAtMillis() - history.instances().getFirst().startedAtMillis()) / 1e3;
+        return behindSeconds >= ColdStarts.CLOCK_RATE * StateSettings.MIN_SEPARATION_NANOS / 1e9
+                || history.events(Lifecycle.ClockJumped.class).stream().anyMatch(jump -> jump.instance() == process);
     }
 
     /** A member that has no memory for the state falls behind like one that is cut off. */

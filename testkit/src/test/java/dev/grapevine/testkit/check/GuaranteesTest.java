@@ -255,6 +255,15 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A machine's clock is behind by more than maxSeparation. A process there writes to a new disk, and is killed before it joins. */
+    @Test
+    void aClockThatWasWrongBeforeTheStartMisdatesADisk() {
+        new Checker()
+                .replay(
+                        "seed=1799141313325 members=2 expiry disks zones shared-machines aged new-addresses kubernetes long-cold-start short-separation short-grace-period three-voters ipv6 settle(0,0,0) clock-jump(0.187,4.674,2) settle(0,0,0) pause(3.699,4.297,4) clock-jump(1.352,2.946,5) settle(0,0,0) crash-loop(3.576,10.306,7)")
+                .assertPassed();
+    }
+
     /** The count of one burst came late, and had the tombstones of the next. */
     @Test
     @Tag("nightly")
