@@ -264,6 +264,17 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Fifteen of sixteen nodes crash, four in each second, so that every new set of voters has lost one before it can grant. */
+    @Test
+    @Tag("nightly")
+    void aLeaseThatEndsInTheMiddleOfACascadeIsExcused() {
+        StringBuilder plan = new StringBuilder("seed=17 members=16 locks arbiter one-ring light-load settle(0,0,0)");
+        for (int i = 2; i <= 16; i++) plan.append(" crash(0.25,8,").append(i).append(')');
+        var report = new Checker().replay(plan.toString());
+        report.assertPassed();
+        assertThat(report.excuses().get("cascade")).isPositive();
+    }
+
     /** The count of one burst came late, and had the tombstones of the next. */
     @Test
     @Tag("nightly")
