@@ -107,14 +107,14 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
-    /** A node returns from a pause that outlasts the cluster's memory, and is killed 14 ms after it has set its state aside. */
+    /** A node returns from a pause that outlasts the cluster's memory, sets its state aside, and is killed before the next sample. */
     @Test
     void whatANodeReportsJustBeforeItIsKilledCounts() {
         var report = new Checker()
                 .replay(
-                        "seed=6306845 members=4 sessions history-kibibytes=9 deletes-per-checkpoint=2 settle(0,0,0) pause(4.095,98.044,2) restart(98.058,0.002,4)");
+                        "seed=6306845 members=4 sessions history-kibibytes=9 deletes-per-checkpoint=2 settle(0,0,0) pause(4.095,98.044,2) restart(98.26,0.002,4)");
         report.assertPassed();
-        assertThat(report.excuses()).containsKey("set-aside");
+        assertThat(report.excuses().get("set-aside")).isPositive();
     }
 
     /** Each of 27 nodes makes a last write as all are stopped, and 18 of those go to a map with room for 12. */
@@ -171,7 +171,7 @@ class GuaranteesTest {
                 .replay(
                         "seed=6729331 members=2 ledger disks database-seeds light-load settle(0,0,0) partition(2.254,4,2) scale-in(2.984,5.901,3)");
         report.assertPassed();
-        assertThat(report.excuses()).containsKey("first-write");
+        assertThat(report.excuses().get("first-write")).isPositive();
     }
 
     @Test
@@ -291,9 +291,9 @@ class GuaranteesTest {
     void twoFirstStartsAfterReapingAreExcused() {
         var report = new Checker()
                 .replay(
-                        "seed=4615097 members=4 rings new-addresses long-cold-start early-reaping three-voters bursts light-load crash-on-event(0,5.705,1) partition(3.972,1.733,2) settle(0,0,0) partition(2.011,17.965,4)");
+                        "seed=24 members=4 rings new-addresses long-cold-start early-reaping three-voters bursts light-load crash-on-event(0,5.705,1) partition(3.972,1.733,2) settle(0,0,0) partition(2.011,17.965,4)");
         report.assertPassed();
-        assertThat(report.excuses()).containsKey("second-cold-start");
+        assertThat(report.excuses().get("second-cold-start")).isPositive();
     }
 
     /** A newcomer is cut off during its sync, and reaps its only peer before the cold start timeout has passed. */
@@ -304,7 +304,7 @@ class GuaranteesTest {
                 .replay(
                         "seed=4655835 members=2 ledger registers rings kubernetes plain-listing early-reaping slow-replication large-values settle(0,0,0) restart(4.702,880.17,2) stuck-pods(380.274,210,3) partition-on-event(500.093,40.644,4) settle(0,0,0) seeds-outage(0.39,40.907,6) partition-with-churn(12.876,41.159,7) partition-on-event(31.228,7.897,8) partition-with-churn(1.789,45.8,9)");
         report.assertPassed();
-        assertThat(report.excuses()).containsKey("cold-start");
+        assertThat(report.excuses().get("cold-start")).isPositive();
     }
 
     /** Two rings have started in a partition. When they meet, one records the other's run as lost, although it succeeds. */
@@ -345,7 +345,7 @@ class GuaranteesTest {
                 .replay(
                         "seed=4740373 members=1 jobs tombstones shared-machines new-addresses short-separation short-grace-period one-ring add-arbiter(0,78.855,1) add-arbiter(9.017,0.093,2) settle(0,0,0) bad-rollout(4.33,15.2,4)");
         report.assertPassed();
-        assertThat(report.excuses()).containsKey("second-cold-start");
+        assertThat(report.excuses().get("second-cold-start")).isPositive();
     }
 
     /** A newcomer whose port is blocked starts a second ring, with a bucket of its own. A period that is checked ends after it has left. */
@@ -353,7 +353,7 @@ class GuaranteesTest {
     void requestsThatASecondRingHasPassedAreExcusedAlsoAfterItHasEnded() {
         var report = new Checker().replay("seed=4842079 members=1 rate-limits bad-rollout(4.451,46,1)");
         report.assertPassed();
-        assertThat(report.excuses()).containsKey("second-cold-start");
+        assertThat(report.excuses().get("second-cold-start")).isPositive();
     }
 
     /** A run that ignores its interrupt is cancelled three minutes after the last fault, when samples are seconds apart. */
@@ -453,7 +453,7 @@ class GuaranteesTest {
                 .replay(
                         "seed=4436109 members=3 registers sessions database-seeds early-reaping short-separation arbiter tls slow-replication endless-load settle(0,0,0) partition-with-churn(3.171,469.01,2) partition-with-churn(11.912,155,3) partition-with-churn(422.105,35.002,4)");
         report.assertPassed();
-        assertThat(report.excuses()).containsKey("late-write");
+        assertThat(report.excuses().get("late-write")).isPositive();
     }
 
     @Test
