@@ -82,7 +82,9 @@ class SessionComparisonIT {
     }
 
     private static String eventsOf(PortalUser user, String step) {
-        String id = user.send("id," + step);
+        String response = user.send("exists,id," + step);
+        assertThat(response).as("a session that was never saved has no events").startsWith("exists, ");
+        String id = response.substring("exists, ".length());
         String events = after(4, () -> user.send("events:" + id));
         return events.isEmpty() ? "none" : events;
     }
@@ -110,7 +112,9 @@ class SessionComparisonIT {
             List<String> results = stores.stream()
                     .map(store -> {
                         PortalUser user = new PortalUser(store.awaitReady().port());
-                        user.send("set:old:0");
+                        assertThat(user.send("set:old:0"))
+                                .as("the first response")
+                                .isEmpty();
                         return situation.apply(user);
                     })
                     .toList();

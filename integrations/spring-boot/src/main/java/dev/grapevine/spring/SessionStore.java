@@ -153,6 +153,11 @@ final class SessionStore {
         return !hasRoot(key) && latest(accessed.get(key)) > 0;
     }
 
+    /** Returns whether the session has ended less than {@link #LINGER} ago. */
+    boolean hasEnded(String key) {
+        return !hasRoot(key) && accessed.get(key).values().stream().anyMatch(time -> time < 0);
+    }
+
     End endOf(String key) {
         List<Long> markers = accessed.get(key).values();
         return markers.isEmpty() || markers.contains(End.EXPIRED.marker()) ? End.EXPIRED : End.DELETED;

@@ -15,6 +15,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -41,12 +42,20 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final Map<String, List<String>> ids = new ConcurrentHashMap<>(); // by key, also former ones; never iterated
     private final Set<String> unannounced = ConcurrentHashMap.newKeySet(); // keys; never iterated
+    // A listener that lags hears nothing of a key that came and went, but it does of its id, which lingers.
+    private final Map<String, Publisher> heardOnlyById = new ConcurrentSkipListMap<>(); // by key
     private final NavigableSet<String> idle = new ConcurrentSkipListSet<>();
     private final SequencedMap<String, Long> orphanedNanos = new LinkedHashMap<>(); // oldest first; guarded by itself
     private boolean hasSweptAll;
 
     /** {@code end} is null if the session was created. */
     record Event(String key, String id, SessionStore.@Nullable End end) {}
+
+    /** Who publishes the events of a session. */
+    private enum Publisher {
+        UNDECIDED,
+        SWEEP
+    }
 
     SessionSweeper(Grapevine node, SessionStore store, BoundedStaleness staleness, Consumer<Event> events) {
         this.store = store;
@@ -73,7 +82,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
         synchronized (orphanedNanos) {
             if (store.hasRoot(key)) orphanedNanos.remove(key);
         }
-        if (!host.hasSynced()) return;
+        if (!isLeftToListener(key) || !host.hasSynced()) return;
         unannounced.add(key);
         announce(key);
     }
@@ -81,6 +90,22 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     @Override
     public void onIdAdded(String key) {
         if (unannounced.contains(key)) announce(key);
+        else if (host.hasSynced() && ids.getOrDefault(key, List.of()).size() == 1)
+            heardOnlyById.putIfAbsent(key, Publisher.UNDECIDED);
+    }
+
+    private boolean isLeftToListener(String key) {
+        return heardOnlyById.remove(key, Publisher.UNDECIDED) || !heardOnlyById.containsKey(key);
+    }
+
+    private void publishIfGone(String key) {
+        List<String> known = ids.get(key);
+        if (known == null || !store.hasEnded(key)) return;
+        String id = known.getLast();
+        if (store.dataOf(id).createdMillis() < startMillis
+                || !heardOnlyById.replace(key, Publisher.UNDECIDED, Publisher.SWEEP)) return;
+        events.accept(new Event(key, id, null));
+        events.accept(new Event(key, id, store.endOf(key)));
     }
 
     /** The data of a session moves with its id. If this listener has yet to hear of that id, it tries again when it does. */
@@ -101,7 +126,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     public void onEnded(String key) {
         unannounced.remove(key);
         List<String> known = ids.get(key);
-        if (known == null) return;
+        if (!isLeftToListener(key) || known == null) return;
         List<String> current =
                 known.stream().filter(id -> store.keyOf(id) != null).toList();
         for (String id : current.isEmpty() ? List.of(known.getLast()) : current)
@@ -142,6 +167,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     }
 
     private void sweep() {
+        heardOnlyById.keySet().forEach(this::publishIfGone);
         List<String> orphans = oldOrphans();
         // Only what was seen before catching up: all earlier writes of its writer are here afterwards.
         List<String> keys =
@@ -172,6 +198,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
                 return;
             }
             for (String id : ids.getOrDefault(key, List.of())) await(store.removeId(id));
+            heardOnlyById.remove(key);
             ids.remove(key);
         } catch (GrapevineException e) {
             idle.add(key);

@@ -13,6 +13,7 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.RejectedException;
+import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.Deployment;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -610,6 +612,31 @@ class SessionRepositoryTest {
 
         assertThat(shop.apply(2).events)
                 .containsExactly("SessionCreatedEvent " + ann + " ann", "SessionCreatedEvent " + bob + " bob");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aListenerThatIsFarBehindHearsOnceOfASessionThatHasComeAndGone(SimulatedCluster cluster) {
+        cluster.shrinkLimits(Map.of(Limit.QUEUED_CHANGES, 2));
+        IntFunction<Shop> shop = deploy(cluster);
+        CompletableFuture<Boolean> gate = cluster.node(2).newFuture();
+        shop.apply(2).afterEvent = gate::join;
+        String ann = shop.apply(0).logIn("ann");
+        cluster.runFor(ofSeconds(1));
+        String eve = shop.apply(0).logIn("eve"); // fills the queue
+        String bob = shop.apply(0).logIn("bob");
+        shop.apply(0).sessions.deleteById(bob);
+        cluster.runFor(ofSeconds(1));
+
+        gate.complete(true);
+        cluster.runFor(ofSeconds(5));
+
+        for (int node = 0; node < 3; node++)
+            assertThat(shop.apply(node).events)
+                    .containsExactly(
+                            "SessionCreatedEvent " + ann + " ann",
+                            "SessionCreatedEvent " + eve + " eve",
+                            "SessionCreatedEvent " + bob + " bob",
+                            "SessionDeletedEvent " + bob + " bob");
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
