@@ -32,7 +32,8 @@ public final class BucketClient {
         final long timeoutNanos;
         final long startNanos = group.nowNanos;
         final Callback callback;
-        boolean isSent; // to the owner of this epoch
+        String asked = ""; // the owner that it went to
+        boolean isSent; // in this epoch
         boolean hasFallenBack;
         String candidate = ""; // the last that was called directly
 
@@ -43,10 +44,12 @@ public final class BucketClient {
             this.callback = callback;
         }
 
+        /** A former owner may have charged it already, so the next one is asked only when that has declined or is gone. */
         void send() {
             if (isSent || hasFallenBack || !group.hasLease()) return;
             isSent = true;
-            group.send(owner(charge), new GroupMessage.Take(id, charge));
+            if (!group.isMember(asked)) asked = owner(charge);
+            group.send(asked, new GroupMessage.Take(id, charge));
         }
 
         /** @param silenceNanos for how long a member must have been silent to be passed over */
@@ -146,6 +149,12 @@ public final class BucketClient {
     void onResult(long id, ChargeResult result, boolean isDirect) {
         Pending request = pending.get(id);
         if (request == null) return;
+        if (!isDirect && result.equals(ChargeResult.UNDECIDED) && !request.asked.equals(owner(request.charge))) {
+            request.asked = "";
+            request.isSent = false;
+            request.send();
+            return;
+        }
         if (request.failsOpen && result.equals(ChargeResult.UNDECIDED)) {
             request.fallBack(request.timeoutNanos / 2);
             return;

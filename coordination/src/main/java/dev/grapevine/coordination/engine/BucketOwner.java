@@ -35,10 +35,12 @@ final class BucketOwner {
     /** A member repeats its request in each epoch until it has the decision, and must not be charged again. */
     void onTake(String from, GroupMessage.Take take) {
         if (!resent.isEmpty() && resent.containsKey(new RequestId(from, take.id()))) return;
-        if (group.barrier.ensureComplete()
-                || group.hasRetained(Charge.slotOf(take.charge().key())))
+        int slot = Charge.slotOf(take.charge().key());
+        boolean owns = group.owner(slot).equals(group.self);
+        if (owns && (group.barrier.ensureComplete() || group.hasRetained(slot)))
             group.send(from, new GroupMessage.Taken(take.id(), buckets.take(take.charge(), group.nowNanos)));
-        else if (group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS
+        else if (owns
+                && group.barrier.waitedNanos() < MAX_DEFERRAL_NANOS
                 && !group.limits.isReached(Limit.DEFERRED_CHARGES, deferred.size()))
             deferred.add(new Deferred(from, take));
         else group.send(from, new GroupMessage.Taken(take.id(), ChargeResult.UNDECIDED));

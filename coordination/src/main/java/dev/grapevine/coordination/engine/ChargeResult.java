@@ -9,7 +9,7 @@ import dev.grapevine.wire.Fields;
  * @param waitNanos until the bucket has enough; 0 if the tokens were taken
  */
 public record ChargeResult(long remaining, long waitNanos) {
-    /** The bucket's owner was not reached in time, or does not know the bucket yet. */
+    /** The bucket's owner was not reached in time, does not know the bucket yet, or has handed it over. */
     public static final ChargeResult UNDECIDED = new ChargeResult(-1, 0);
 
     /** The owner has no memory for another bucket. */

@@ -10,12 +10,14 @@ import dev.grapevine.ring.OwnerTable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,7 +50,7 @@ class GroupMachineTest {
     private record Peer(String name, long id, int zone, long since) implements MemberTree.Peer {}
 
     /** A node that has not synced, and whose calls are never answered. */
-    private static final class Surroundings implements JobStore, GroupMachine.Output {
+    private static class Surroundings implements JobStore, GroupMachine.Output {
         @Override
         public boolean isReady() {
             return false;
@@ -185,6 +187,81 @@ class GroupMachineTest {
         for (long epoch = 1; epoch <= 5; epoch++)
             assertThat(ask(owner, view(epoch), 1)).containsExactly(first);
         assertThat(ask(owner, view(6), 2)).containsExactly(first, new GroupMessage.Taken(2, new ChargeResult(1, 0)));
+    }
+
+    /** Three members, whose calls are answered in the order in which they were made. */
+    private static final class Trio {
+        private record Call(String from, String to, Frame request) {}
+
+        private static final List<String> NAMES = List.of("a", "b", "c");
+        final Map<String, GroupMachine> machines = new TreeMap<>();
+        final ArrayDeque<Call> calls = new ArrayDeque<>();
+
+        Trio() {
+            for (String name : NAMES) {
+                Surroundings surroundings = new Surroundings() {
+                    @Override
+                    public void call(String member, Frame request) {
+                        calls.add(new Call(name, member, request));
+                    }
+                };
+                machines.put(name, new GroupMachine(name, 1 << 20, Limits.DEFAULT, 0, surroundings, surroundings));
+            }
+        }
+
+        /** The calls of the epoch before are lost. */
+        void enter(long epoch, String owner) {
+            calls.clear();
+            List<Peer> peers = NAMES.stream()
+                    .map(name -> new Peer(name, name.hashCode(), 0, 1))
+                    .toList();
+            OwnerTable owners = new OwnerTable(List.of(new OwnerTable.Participant(owner, 1, "")));
+            MemberTree tree = new MemberTree(peers, 0, Limits.DEFAULT);
+            for (GroupMachine machine : machines.values()) {
+                machine.begin(new GroupView(epoch, NAMES, tree, owners, NAMES, List.of(), 1, 0, false), 0, 0);
+                machine.end();
+            }
+        }
+
+        List<ChargeResult> take(String client) {
+            List<ChargeResult> results = new ArrayList<>();
+            GroupMachine machine = machines.get(client);
+            machine.limits()
+                    .take(new Charge(7, SECOND, 3, 1), false, SECOND, (result, isFallback) -> results.add(result));
+            machine.end();
+            return results;
+        }
+
+        void deliver(int messages) {
+            for (Call call; messages-- > 0 && (call = calls.poll()) != null; ) {
+                Frame response = machines.get(call.to).onRequest(call.from, call.request);
+                if (messages-- > 0) machines.get(call.from).onResponse(call.to, call.request, response);
+                machines.values().forEach(GroupMachine::end);
+            }
+        }
+    }
+
+    @Test
+    void aRequestTakesOneTokenWheneverItsKeyMovesAndWhereverTo() {
+        for (String client : Trio.NAMES)
+            for (String nextOwner : Trio.NAMES)
+                for (int first = 0; first < 12; first++)
+                    for (int second = 0; second < 24; second++) {
+                        Trio trio = new Trio();
+                        trio.enter(1, "a");
+                        List<ChargeResult> interrupted = trio.take(client);
+                        trio.deliver(first);
+                        trio.enter(2, nextOwner);
+                        trio.deliver(second);
+                        trio.enter(3, "b");
+                        trio.deliver(1_000);
+                        List<ChargeResult> next = trio.take(client);
+                        trio.deliver(1_000);
+
+                        assertThat(List.of(interrupted, next))
+                                .as("%s asks; %d messages, on to %s, %d messages", client, first, nextOwner, second)
+                                .containsExactly(List.of(new ChargeResult(2, 0)), List.of(new ChargeResult(1, 0)));
+                    }
     }
 
     @Test
