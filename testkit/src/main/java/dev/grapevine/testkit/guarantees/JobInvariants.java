@@ -217,7 +217,8 @@ final class JobInvariants {
             double since = to - 3 * JobWorkload.PERIOD;
             if (GroupWorkload.isAvailable(history, sessions, Math.max(since, 0), to))
                 checks.require(
-                        from >= since - driftedSeconds(history, to),
+                        from >= since
+                                || Excuse.DRIFTED_CLOCKS.applies(checks, from >= since - driftedSeconds(history, to)),
                         to,
                         JobWorkload.ONCE,
                         () -> "the job has not run since " + from + " s");

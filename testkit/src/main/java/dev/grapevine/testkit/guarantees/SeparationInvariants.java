@@ -24,6 +24,8 @@ final class SeparationInvariants {
     /** Health reports a lag of 5 s, and is sampled twice a second. */
     private static final double LAG_REPORTED_SECONDS = 5.5;
 
+    private static final double MIN_SEPARATION = StateSettings.MIN_SEPARATION_NANOS / 1e9;
+
     private SeparationInvariants() {}
 
     static boolean mayLackMemory(History history) {
@@ -38,15 +40,15 @@ final class SeparationInvariants {
         // A member that only lags keeps its state, however long that lasts.
         double since = apart < at ? laggingSince(history, apart) : apart;
         double window = mayLackMemory(history) || history.had(0, at, Cause.CLOCK, Cause.DRIFT)
-                ? StateSettings.MIN_SEPARATION_NANOS / 1e9
+                ? MIN_SEPARATION
                 : history.setup().maxSeparation();
         checks.require(
                 first == null
                         || at - since >= ColdStarts.CLOCK_RATE * window
                         || ColdStarts.affected(history, since, at)
                         || wasFoundedAnew(history, since, at)
-                        || hasMisdatedDisk(history, first.instance())
                         || hasOverflowed(history, first)
+                        || Excuse.MISDATED_DISK.applies(checks, hasMisdatedDisk(history, first.instance(), at - since))
                         || Excuse.FIRST_WRITE.applies(checks, hadNoIdYet(history, since)),
                 at,
                 "Alarms",
@@ -62,18 +64,20 @@ final class SeparationInvariants {
     }
 
     /** Only the wall clock tells the age of what a process has written that never joined. */
-    private static boolean hasMisdatedDisk(History history, Instance member) {
+    private static boolean hasMisdatedDisk(History history, Instance member, double apartSeconds) {
         return history.instances().subList(0, member.id()).stream()
                 .anyMatch(earlier -> !earlier.isReady()
                         && earlier.pod().disk() != Pod.NO_DISK
                         && earlier.pod().disk() == member.pod().disk()
-                        && hadWrongClock(history, earlier));
+                        && hadWrongClock(history, earlier, apartSeconds));
     }
 
-    private static boolean hadWrongClock(History history, Instance process) {
+    private static boolean hadWrongClock(History history, Instance process, double apartSeconds) {
         double behindSeconds = process.startedAt()
                 - (process.startedAtMillis() - history.instances().getFirst().startedAtMillis()) / 1e3;
-        return behindSeconds >= ColdStarts.CLOCK_RATE * StateSettings.MIN_SEPARATION_NANOS / 1e9
+        double window =
+                mayLackMemory(history) ? MIN_SEPARATION : history.setup().maxSeparation();
+        return behindSeconds + apartSeconds >= ColdStarts.CLOCK_RATE * window
                 || history.events(Lifecycle.ClockJumped.class).stream().anyMatch(jump -> jump.instance() == process);
     }
 

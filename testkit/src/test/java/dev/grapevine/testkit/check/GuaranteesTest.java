@@ -249,19 +249,21 @@ class GuaranteesTest {
     @Test
     @Tag("nightly")
     void clocksThatHaveDriftedApartAreNoMinority() {
-        new Checker()
+        var report = new Checker()
                 .replay(
-                        "seed=9620489 members=3 jobs locks rate-limits rings new-addresses kubernetes plain-listing early-reaping short-grace-period three-voters one-ring reordering clock-drift(2.266,944.842,1) rollout(0.005,0.006,2) settle(0,0,0) partition(1.947,13.479,4)")
-                .assertPassed();
+                        "seed=9620489 members=3 jobs locks rate-limits rings new-addresses kubernetes plain-listing early-reaping short-grace-period three-voters one-ring reordering clock-drift(2.266,944.842,1) rollout(0.005,0.006,2) settle(0,0,0) partition(1.947,13.479,4)");
+        report.assertPassed();
+        assertThat(report.excuses().get("drifted-clocks")).isPositive();
     }
 
     /** A machine's clock is behind by more than maxSeparation. A process there writes to a new disk, and is killed before it joins. */
     @Test
     void aClockThatWasWrongBeforeTheStartMisdatesADisk() {
-        new Checker()
+        var report = new Checker()
                 .replay(
-                        "seed=1799141313325 members=2 expiry disks zones shared-machines aged new-addresses kubernetes long-cold-start short-separation short-grace-period three-voters ipv6 settle(0,0,0) clock-jump(0.187,4.674,2) settle(0,0,0) pause(3.699,4.297,4) clock-jump(1.352,2.946,5) settle(0,0,0) crash-loop(3.576,10.306,7)")
-                .assertPassed();
+                        "seed=1799141313325 members=2 expiry disks zones shared-machines aged new-addresses kubernetes long-cold-start short-separation short-grace-period three-voters ipv6 settle(0,0,0) clock-jump(0.187,4.674,2) settle(0,0,0) pause(3.699,4.297,4) clock-jump(1.352,2.946,5) settle(0,0,0) crash-loop(3.576,10.306,7)");
+        report.assertPassed();
+        assertThat(report.excuses().get("misdated-disk")).isPositive();
     }
 
     /** Fifteen of sixteen nodes crash, four in each second, so that every new set of voters has lost one before it can grant. */
