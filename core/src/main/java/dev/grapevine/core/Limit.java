@@ -158,6 +158,8 @@ public enum Limit {
      * a tree.
      */
     DIRECT_CLAIM_MEMBERS(64, 2, Effect.DELAYS),
+    /** The voters of an exclusive ring or a group. Further members own keys, and replace voters that leave or fail. */
+    VOTERS(25, 3, Effect.DELAYS),
     /** The renewals that a member merges for its subtree. Further ones go straight to the voters. */
     RENEWALS_PER_BATCH(64, 2, Effect.DELAYS),
     /** The merged renewals that a member has under way. */

@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
 import dev.grapevine.internal.OpenRing;
 import dev.grapevine.membership.Member;
@@ -41,7 +42,7 @@ record Configuration(
     static final Configuration NONE = new Configuration(0, 0, 0, 1, List.of(), "", List.of(), Attributes.NO_ARBITER, 0);
 
     /** Every voter renews its lease with every other, so their number is limited. */
-    static final int MAX_VOTERS = 25;
+    static final int MAX_VOTERS = Limit.VOTERS.defaultValue();
 
     static final int MAX_ENTRIES = Character.MAX_VALUE - 1;
 
@@ -107,13 +108,14 @@ record Configuration(
     }
 
     /** Returns the number of voters for a ring of this expected size. */
-    static int targetVotersFor(int expected) {
-        return Math.min(expected, MAX_VOTERS);
+    static int targetVotersFor(int expected, Limits limits) {
+        return Math.min(expected, limits.get(Limit.VOTERS));
     }
 
     /** Returns whether a member with this expected size would leave so many members without a quorum. */
-    boolean wouldStop(int expected, int members) {
-        return targetVotersFor(expected) > targetVoters && majority(targetVotersFor(expected)) > members;
+    boolean wouldStop(int expected, int members, Limits limits) {
+        int wanted = targetVotersFor(expected, limits);
+        return wanted > targetVoters && majority(wanted) > members;
     }
 
     boolean hasArbiter() {
@@ -130,18 +132,19 @@ record Configuration(
         if (voters.isEmpty() || leader.id() == leader()) return this;
         List<Process> ordered = Stream.concat(Stream.of(leader), voters.stream())
                 .distinct()
-                .limit(MAX_VOTERS)
+                .limit(targetVoters)
                 .toList();
         return new Configuration(
                 epoch, firstEpoch, epoch, targetVoters, ordered, "", entries, arbiter, inheritedMillis);
     }
 
     /** Returns this configuration as an arbiter keeps it. All members vote, as far as there is room. */
-    Configuration keptBy(int id, Process leader) {
-        List<Process> all = VoterPlacement.choose(MAX_VOTERS, List.of(), entries).stream()
+    Configuration keptBy(int id, Process leader, Limits limits) {
+        int room = limits.get(Limit.VOTERS);
+        List<Process> all = VoterPlacement.choose(room, List.of(), entries).stream()
                 .map(Entry::process)
                 .toList();
-        return new Configuration(epoch, firstEpoch, epoch, MAX_VOTERS, all, "", entries, id, 0).ledBy(leader);
+        return new Configuration(epoch, firstEpoch, epoch, room, all, "", entries, id, 0).ledBy(leader);
     }
 
     /** Returns the successor in which one member has replaced all voters without their consent. */
@@ -221,6 +224,7 @@ record Configuration(
 
     /** Returns the tree of the entries that do not vote. The voters are its root. */
     MemberTree nonVoters(Limits limits) {
+        Limit.VOTERS.crossedIf(entries.size() > voters.size() && voters.size() == limits.get(Limit.VOTERS));
         return new MemberTree(
                 entries.stream().filter(entry -> voterIndex(entry.id()) < 0).toList(), firstEpoch, limits);
     }

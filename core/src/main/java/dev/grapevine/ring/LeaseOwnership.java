@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CoverageProbe;
+import dev.grapevine.core.Limits;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.MemberTree;
@@ -317,7 +318,7 @@ final class LeaseOwnership implements OwnershipStrategy {
         if (isRecovering) recovery.advance(goal.expected(), members, context);
         else recovery.stop();
         if (store != null) store.advance(isOutside, holder.isLeased(), members, context);
-        obstacle = isOutside ? obstacle(isRecovering, now) : null;
+        obstacle = isOutside ? obstacle(isRecovering, now, context.limits()) : null;
     }
 
     private boolean needsRecovery(long now) {
@@ -376,12 +377,12 @@ final class LeaseOwnership implements OwnershipStrategy {
                 .anyMatch(member -> member.ring().expected() > 0 && configuration.indexOf(member.name()) < 0);
     }
 
-    private Obstacle obstacle(boolean isRecovering, long now) {
+    private Obstacle obstacle(boolean isRecovering, long now, Limits limits) {
         if (lease.reachesQuorum(now) && !holder.hasEntry()) {
             if (store == null && !mayJoin()) return Obstacle.Plain.NO_ARBITER;
             if (store != null && !mayJoin()) return store.joinObstacle();
             int size = configuration.entries().size() + 1;
-            if (!configuration.hasArbiter() && configuration.wouldStop(goal.expected(), size))
+            if (!configuration.hasArbiter() && configuration.wouldStop(goal.expected(), size, limits))
                 return new Obstacle.TooLarge(goal.expected(), size);
         }
         if (isRecovering && !lease.reachesQuorum(now))

@@ -1,5 +1,6 @@
 package dev.grapevine.ring;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.RingMessage.Report;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Collects the members' reports for one epoch, and derives the next configuration from them. */
 final class Planner {
     private final Configuration current;
+    private final Limits limits;
     private final long lastSince;
     private final long epoch; // of the next configuration
 
@@ -25,7 +27,8 @@ final class Planner {
     private final Set<Long> connected = new HashSet<>(); // that reach their quorum; never iterated
     private boolean mustEndEpoch;
 
-    Planner(Configuration current, int epochStep) {
+    Planner(Configuration current, int epochStep, Limits limits) {
+        this.limits = limits;
         epoch = current.epoch() + epochStep;
         this.current = current;
         lastSince = current.lastSince();
@@ -76,7 +79,7 @@ final class Planner {
         for (int before = -1; before != admitted.size() && !current.hasArbiter(); ) {
             before = admitted.size();
             int members = byName.size() + before;
-            admitted.removeIf(joiner -> current.wouldStop(joiner.attributes().expected(), members));
+            admitted.removeIf(joiner -> current.wouldStop(joiner.attributes().expected(), members, limits));
         }
         for (Entry joiner : admitted) byName.put(joiner.name(), joiner);
         return byName;
@@ -118,8 +121,8 @@ final class Planner {
                 && isSteady
                 && arbiter >= Attributes.MIN_ARBITER
                 && entries.stream().allMatch(entry -> entry.attributes().arbiter() == arbiter))
-            return next.keptBy(arbiter, self);
-        int targetVoters = entries.isEmpty() ? current.targetVoters() : targetVotersFor(entries);
+            return next.keptBy(arbiter, self, limits);
+        int targetVoters = entries.isEmpty() ? current.targetVoters() : targetVotersFor(entries, limits);
         return next(targetVoters, voters(targetVoters, byName, overdue, reachable), entries, 0);
     }
 
@@ -219,18 +222,18 @@ final class Planner {
     }
 
     /** Returns the first configuration after a cold start or a recovery. */
-    static Configuration first(long epoch, List<Entry> entries) {
-        List<Process> voters = processes(VoterPlacement.choose(targetVotersFor(entries), List.of(), entries));
+    static Configuration first(long epoch, List<Entry> entries, Limits limits) {
+        List<Process> voters = processes(VoterPlacement.choose(targetVotersFor(entries, limits), List.of(), entries));
         return new Configuration(
-                epoch, epoch, epoch, targetVotersFor(entries), voters, "", entries, Attributes.NO_ARBITER, 0);
+                epoch, epoch, epoch, targetVotersFor(entries, limits), voters, "", entries, Attributes.NO_ARBITER, 0);
     }
 
-    private static int targetVotersFor(List<Entry> entries) {
+    private static int targetVotersFor(List<Entry> entries, Limits limits) {
         int expected = entries.stream()
                 .mapToInt(entry -> entry.attributes().expected())
                 .max()
                 .orElseThrow();
-        return Configuration.targetVotersFor(expected);
+        return Configuration.targetVotersFor(expected, limits);
     }
 
     private static List<Process> processes(List<Entry> entries) {

@@ -120,7 +120,7 @@ final class QuorumRecovery {
             return isFirstStart
                     ? Obstacle.Plain.FIRST_START
                     : new Obstacle.TooFew(Configuration.majority(expected), present.size(), missing);
-        return missing.size() < Configuration.majority(Configuration.targetVotersFor(expected))
+        return missing.size() < Configuration.majority(Configuration.targetVotersFor(expected, context.limits()))
                         && haveLastVoters(present)
                 ? null
                 : new Obstacle.MayRunAt(missing);
@@ -288,13 +288,16 @@ final class QuorumRecovery {
             entries.add(new Entry(reply.process(), reply.weight(), reply.attributes(), epoch, epoch));
         if (store == null || !storeDecides() && !haveArbiters(replies.values())) {
             if (current.epoch() > 0) CoverageProbe.RING_RECOVERED.hit();
-            new Proposal(ConfigurationDelta.of(Planner.first(epoch, entries)), List.of()).announce(current, context);
+            new Proposal(ConfigurationDelta.of(Planner.first(epoch, entries, context.limits())), List.of())
+                    .announce(current, context);
         } else if (context.nowNanos() >= store.expiryNanos()) {
             if (storeDecides()) CoverageProbe.RING_TAKEN_OVER.hit();
             Process self =
                     Objects.requireNonNull(replies.get(context.selfName())).process();
             entries.removeIf(entry -> entry.attributes().arbiter() != store.id() && entry.id() != self.id());
-            store.takeOver(Planner.first(epoch, entries).keptBy(store.id(), self), context.nowNanos());
+            store.takeOver(
+                    Planner.first(epoch, entries, context.limits()).keptBy(store.id(), self, context.limits()),
+                    context.nowNanos());
         }
     }
 

@@ -33,7 +33,7 @@ final class VotingRole {
         this.voter = voter;
         voter.onConfiguration(configuration, context.epochStep(), context.nowNanos());
         nonVoters = configuration.nonVoters(context.limits());
-        planner = new Planner(configuration, context.epochStep());
+        planner = new Planner(configuration, context.epochStep(), context.limits());
         proposer = configuration.hasArbiter() && store != null
                 ? new StoreProposer(configuration, index, voter, lease, planner, store)
                 : new PaxosProposer(configuration, index, voter, lease, planner, () -> store != null && store.works());

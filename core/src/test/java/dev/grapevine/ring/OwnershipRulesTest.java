@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.ring.Configuration.Process;
 import dev.grapevine.ring.Handoff.Progress;
 import dev.grapevine.ring.OwnerTable.Participant;
@@ -68,7 +69,8 @@ class OwnershipRulesTest {
                 .limit(2)
                 .map(voter -> new Configuration.Entry(voter, 1, FixedContext.ATTRIBUTES, 1, 1))
                 .toList();
-        Planner planner = new Planner(new Configuration(1, 1, 1, 3, voters, "", entries, Attributes.NO_ARBITER, 0), 1);
+        Planner planner = new Planner(
+                new Configuration(1, 1, 1, 3, voters, "", entries, Attributes.NO_ARBITER, 0), 1, Limits.DEFAULT);
         planner.onJoin(3, report("c"));
         planner.onJoin(4, report("d"));
         Supplier<List<Process>> next = () -> planner.plan(voters.getLast(), Set.of(1L), Set.of(), Set.of(2L, 3L), false)

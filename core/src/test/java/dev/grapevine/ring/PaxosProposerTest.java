@@ -2,6 +2,7 @@ package dev.grapevine.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limits;
 import dev.grapevine.ring.Configuration.Entry;
 import dev.grapevine.ring.RingMessage.Prepare;
 import java.util.List;
@@ -36,7 +37,8 @@ class PaxosProposerTest {
             context.members.add(FixedContext.participant(id, 3, 1));
             lease.onRenewal(new RingMessage.Renewal(1, id, round, true, LeaseTime.MAX_MILLIS), context.nowNanos);
         }
-        proposer = new PaxosProposer(configuration, 1, voter, lease, new Planner(configuration, 1), () -> false);
+        proposer = new PaxosProposer(
+                configuration, 1, voter, lease, new Planner(configuration, 1, Limits.DEFAULT), () -> false);
         proposer.advance(context);
     }
 

@@ -95,8 +95,12 @@ enum Focus {
         return this == START ? 2 : 9;
     }
 
+    boolean hasLeases() {
+        return this == START || this == QUORUM || this == ARBITER || this == COORDINATION;
+    }
+
     double probability(Option option) {
-        boolean hasLeases = this == START || this == QUORUM || this == ARBITER || this == COORDINATION;
+        boolean hasLeases = hasLeases();
         boolean hasData = this == STATE || this == READINESS || this == EXPIRY;
         return switch (option) {
             case ARBITER -> this == QUORUM ? 0 : this == ARBITER ? 0.6 : this == START ? 0.2 : 0.3;

@@ -62,6 +62,9 @@ public record Swarm(
             FaultKind.SEEDS_OUTAGE,
             FaultKind.FULL_STOP);
 
+    /** The share of the histories about leases in which some members have no vote, as in a large cluster. */
+    private static final double FEW_VOTERS = 0.05;
+
     private static final double DAY = 86_400;
 
     /** Seconds that outlast the detection of a failure, and the cold start timeout. */
@@ -119,9 +122,9 @@ public record Swarm(
         Focus focus = Focus.draw(empty.random("focus"));
         double longest = longestFault(empty.random("longest fault"), focus);
         Set<Option> options = drawOptions(empty, focus);
-        int size = members > 0 ? members : drawMembers(empty.random("members"), focus, longest, options);
-        Setup setup =
-                new Setup(seed, size, drawWorkloads(empty, focus, options), options, drawLimits(empty, focus, options));
+        Map<Limit, Integer> limits = drawLimits(empty, focus, options);
+        int size = members > 0 ? members : drawMembers(empty.random("members"), focus, longest, options, limits);
+        Setup setup = new Setup(seed, size, drawWorkloads(empty, focus, options), options, limits);
         return new Plan(setup, drawSteps(setup, focus, longest));
     }
 
@@ -137,9 +140,12 @@ public record Swarm(
         return draw < 0.997 ? LONG : logUniform(random, DAY / 24, 2 * DAY);
     }
 
-    private static int drawMembers(RandomGenerator random, Focus focus, double longest, Set<Option> options) {
+    private static int drawMembers(
+            RandomGenerator random, Focus focus, double longest, Set<Option> options, Map<Limit, Integer> limits) {
         if (options.contains(Option.LARGE_STATE)) return random.nextInt(1, 3);
         if (longest > MEDIUM || options.contains(Option.QUIET_NIGHTS)) return random.nextInt(2, 4);
+        if (focus.hasLeases() && limits.get(Limit.VOTERS) instanceof Integer voters)
+            return voters + random.nextInt(1, 5);
         int[] sizes = focus.sizes();
         int draw = random.nextInt(Arrays.stream(sizes).sum());
         for (int size = 1; size < sizes.length; size++) if ((draw -= sizes[size - 1]) < 0) return size;
@@ -235,7 +241,11 @@ public record Swarm(
         boolean shrinks = isGiven ? only.contains(LIMITS) : random.nextDouble() < focus.shrunkLimits();
         Map<Limit, Integer> limits = new EnumMap<>(Limit.class);
         boolean isTimed = options.contains(Option.QUIET_NIGHTS) || options.contains(Option.LARGE_STATE);
-        if (!shrinks || without.contains(LIMITS) || isTimed) return limits;
+        if (without.contains(LIMITS) || isTimed) return limits;
+        // Mostly by itself, since the promised times hold beyond this limit too.
+        if (!isGiven && focus.hasLeases() && seeded.random("voters").nextDouble() < FEW_VOTERS)
+            limits.put(Limit.VOTERS, Limit.VOTERS.smallest());
+        if (!shrinks) return limits;
         double share = logUniform(random, 0.03, 0.6);
         for (Limit limit : Limit.values()) {
             RandomGenerator own = seeded.random(limit.name());

@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.Disturbance.Cause;
@@ -17,8 +18,6 @@ import java.util.stream.Stream;
 final class Quorums {
     /** The timeout of a call of the arbiter. */
     static final double CALL_SECONDS = 10;
-
-    private static final int MAX_VOTERS = 25;
 
     /** A wall clock that was set back so shortly before a suspend may hide it. */
     private static final double HIDING_SECONDS = 10;
@@ -56,7 +55,7 @@ final class Quorums {
     private static int voters(History history, double at) {
         List<Instance> participants = participants(history, at);
         int expected = participants.stream().mapToInt(Quorums::expected).max().orElse(1);
-        return Math.min(MAX_VOTERS, hasArbiter(history, at) ? participants.size() : expected);
+        return Math.min(history.setup().limit(Limit.VOTERS), hasArbiter(history, at) ? participants.size() : expected);
     }
 
     /** Returns how many participants a ring needs to go on. */
@@ -90,7 +89,7 @@ final class Quorums {
         long ended =
                 before.stream().filter(instance -> instance.stoppedAt() <= at).count();
         return history.had(healthy, at, Cause.CRASH, Cause.ARBITER_OUTAGE, Cause.SLOW_ARBITER)
-                        && ended >= Math.min(before.size(), MAX_VOTERS)
+                        && ended >= Math.min(before.size(), history.setup().limit(Limit.VOTERS))
                 || wasSeparated(history, healthy, at)
                         && participantsBetween(history, healthy, at).anyMatch(instance -> instance.stoppedAt() <= at);
     }

@@ -1,6 +1,7 @@
 package dev.grapevine.testkit.guarantees;
 
 import dev.grapevine.RingOptions;
+import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.history.Checks;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
@@ -8,7 +9,7 @@ import dev.grapevine.testkit.history.Setup;
 import dev.grapevine.testkit.history.Setup.Option;
 import java.util.function.BiConsumer;
 
-/** Invariants about times, which are promised only for the default settings and limits. */
+/** Invariants about times, which are promised only for the default settings and limits, with any number of voters. */
 final class Timed {
     private Timed() {}
 
@@ -18,7 +19,7 @@ final class Timed {
             boolean hasDefaults = !setup.has(Option.CUSTOM_TIMES)
                     && !setup.has(Option.REAL_PROCESSES)
                     && !setup.has(Option.REORDERING)
-                    && setup.limits().isEmpty()
+                    && setup.limits().keySet().stream().allMatch(Limit.VOTERS::equals)
                     && history.instances().stream()
                             .allMatch(instance ->
                                     instance.pod().ringOptions().leaseTime().equals(RingOptions.DEFAULT.leaseTime()));
