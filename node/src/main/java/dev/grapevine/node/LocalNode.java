@@ -152,12 +152,12 @@ final class LocalNode implements Grapevine {
         BlockingCalls blocking = new BlockingCalls(name, driver, binding.isSimulated());
         Spans spans = new Spans(name, driver, config.tracing);
         if (config.tracing != null) driver.propagate(spans::capture);
-        FailingOperations operations = new FailingOperations(driver::machineNanos);
         long bufferBytes = machine.settings().protocols().bufferBytes();
 
         // What most features use.
         resources = new NodeResources(name, config.seedProviders, config.arbiter, config.backingStore, store, recorder);
         members = new MemberList(name, machine, driver, router::version, router::live);
+        FailingOperations operations = new FailingOperations(driver::machineNanos, members::isDown);
         meters = new LocalMeters(driver, machine);
         decodingFailures = new DecodingFailures(name, driver, listeners, members::all);
         if (store != null) store.reportTo(driver, meters);

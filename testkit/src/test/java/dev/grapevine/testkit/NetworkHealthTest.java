@@ -100,6 +100,22 @@ class NetworkHealthTest {
         }
     }
 
+    /** A group goes on calling a failed member while that may hold locks, which can be for a minute. The ring reports that. */
+    @Test
+    void nobodyIsSentToTakeAThreadDumpOnAFailedMember() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.awaitJoined();
+            cluster.powerOff(2);
+            Grapevine caller = cluster.node(0);
+            RpcMethod<String, String> method = caller.rpc().method("grapevine/group/g", Codec.STRING, Codec.STRING);
+            caller.every(ofSeconds(1), () -> method.request("node-2", "", ofSeconds(1)));
+
+            cluster.runFor(ofSeconds(40));
+
+            assertThat(caller.health().reasons()).isEmpty();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"leaves", "is removed", "restarts"})
     void failingRequestsAreNotReportedForAProcessThatHasEnded(String end) {

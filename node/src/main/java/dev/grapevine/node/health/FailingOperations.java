@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,9 +65,12 @@ public final class FailingOperations implements NodeHealth.Check {
     }
 
     private final LongSupplier machineNanos;
+    private final Predicate<String> isDown;
     private final Map<Operation, Streak> streaks = new ConcurrentHashMap<>();
 
-    public FailingOperations(LongSupplier machineNanos) {
+    /** @param isDown tells whether a member has failed or left, which is no fault of this node */
+    public FailingOperations(LongSupplier machineNanos, Predicate<String> isDown) {
+        this.isDown = isDown;
         this.machineNanos = machineNanos;
     }
 
@@ -193,7 +197,8 @@ public final class FailingOperations implements NodeHealth.Check {
         streaks.forEach((operation, streak) -> {
             if (!streak.isPeerGone
                     && !isOlder(streak, HealthMonitor.RECENT_SECONDS)
-                    && streak.lastNanos - streak.firstNanos >= TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS))
+                    && streak.lastNanos - streak.firstNanos >= TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS)
+                    && !isDown.test(operation.peer))
                 reasons.add(new Reason(
                         operation.kind,
                         List.of(operation.name),
