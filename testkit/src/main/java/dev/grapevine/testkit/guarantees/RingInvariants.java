@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.core.Limit;
 import dev.grapevine.testkit.faults.Run;
 import dev.grapevine.testkit.guarantees.RingWorkload.View;
 import dev.grapevine.testkit.history.Checks;
@@ -210,7 +211,7 @@ final class RingInvariants {
                         && key.tenures.stream().noneMatch(tenure -> tenure.from < at)
                         && (2 * participants.size() <= size
                                 || Quorums.participantsBetween(history, 0, at).count() - participants.size()
-                                        > size / 2));
+                                        > Math.min(size, history.setup().limit(Limit.VOTERS)) / 2));
     }
 
     /** Returns whether all voters may have been lost since the ring last ran, and their grace period has not passed since a time. */
