@@ -131,17 +131,23 @@ final class Planner {
      * present voters stop granting leases. So a writer that is leaving gets null while another voter can do the job.
      *
      * @param silent the voters to drop. No others are added meanwhile, since they may have failed together
+     * @param isSettled whether no further voter may be about to fail, for all that the proposer knows
      */
     @Nullable
     Configuration planWithArbiter(
-            Process self, Set<Long> expired, Set<Long> overdue, Set<Long> silent, int inheritedMillis) {
+            Process self,
+            Set<Long> expired,
+            Set<Long> overdue,
+            Set<Long> silent,
+            boolean isSettled,
+            int inheritedMillis) {
         List<Entry> entries = List.copyOf(entries(expired).values());
         List<Entry> incumbents = new ArrayList<>();
         List<Entry> spares = new ArrayList<>();
         // A new voter voids the renewals that are under way, and a member without a vote cannot drop the next that
         // crashes.
         boolean mayAdd = silent.isEmpty()
-                && (isSteady(entries, overdue)
+                && (isSettled
                         || entries.size() <= current.targetVoters()
                         || !processes(entries).contains(self));
         for (Entry entry : entries)

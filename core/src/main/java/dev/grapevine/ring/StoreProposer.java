@@ -172,13 +172,18 @@ final class StoreProposer implements Proposer {
             Set<Long> expired = new TreeSet<>(voter.expired(now));
             expired.remove(self().id());
             int inheritedMillis = voter.hasOutlastedInherited(now) ? 0 : current.inheritedMillis();
-            Configuration next =
-                    planner.planWithArbiter(self(), expired, Set.copyOf(voter.overdue(now)), silent, inheritedMillis);
+            Configuration next = planner.planWithArbiter(
+                    self(),
+                    expired,
+                    Set.copyOf(voter.overdue(now)),
+                    silent,
+                    !voter.awaitsRenewal(now),
+                    inheritedMillis);
             if (next != null && (mustLead || planner.differs(next)))
                 return new Proposal(ConfigurationDelta.between(current, next.ledBy(self())), List.copyOf(expired));
         }
-        hasNews = hasNews && !voter.overdue(now).isEmpty(); // new voters may be waiting for those
-        long checkNanos = expiryNanos;
+        hasNews = hasNews && voter.awaitsRenewal(now); // new voters may be waiting for that
+        long checkNanos = hasNews ? Math.min(expiryNanos, now + MemberLease.RETRY_NANOS) : expiryNanos;
         for (int i = 0; i < current.voters().size(); i++) checkNanos = Math.min(checkNanos, silentNanos(i));
         state = new Idle(checkNanos > now ? checkNanos : now + MemberLease.RETRY_NANOS);
         return null;

@@ -119,6 +119,14 @@ final class Voter {
         return select((process, nanos) -> nowNanos - nanos >= leaseTime(process).overdueNanos());
     }
 
+    /** Returns whether a process has missed a renewal, and the last lease that it got from this voter may still run. */
+    boolean awaitsRenewal(long nowNanos) {
+        return !select((process, nanos) ->
+                        nowNanos - nanos >= leaseTime(process).overdueNanos()
+                                && nowNanos - nanos < leaseTime(process).promiseNanos())
+                .isEmpty();
+    }
+
     private List<Long> select(BiPredicate<Long, Long> filter) {
         List<Long> selected = new ArrayList<>();
         grantedNanos.forEach((process, nanos) -> {

@@ -2,8 +2,10 @@ package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Metric;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.RingOptions;
+import dev.grapevine.core.Limit;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -200,6 +202,64 @@ class ArbiterRingTest extends RingWithArbiter {
         for (int victim : Arrays.copyOf(shuffled, 20))
             cluster.after(Duration.ofMillis(random.nextInt(3_000)), () -> cluster.powerOff(victim));
         assertKeepsItsLease(10, Arrays.copyOfRange(shuffled, 20, 60));
+        assertOwnedWithin(0);
+    }
+
+    /** Starts a ring like one of more than 25 nodes, in which only the pods 0 to 2 of seven vote. */
+    private void startWithThreeVoters() {
+        options = RingOptions.exclusive();
+        limits = Map.of(Limit.VOTERS, 3);
+        start(3, 1);
+        // Once there are three, a voter is replaced only by one that spreads them better.
+        for (int i = 0; i < 4; i++) cluster.add();
+        run(10);
+    }
+
+    private long voters() {
+        return (long) cluster.node(6)
+                .meters()
+                .read(Metric.RING_VOTERS::equals)
+                .getFirst()
+                .value();
+    }
+
+    @Test
+    void aVoterIsReplacedOnlyWhenNoMemberHasMissedARenewal() {
+        startWithThreeVoters();
+        cluster.powerOff(0);
+        run(3);
+        assertThat(voters()).isEqualTo(2);
+
+        cluster.pause(4); // it is overdue when the lease of the crashed voter ends
+        cluster.always("no voter is added", Duration.ofMillis(2_500), () -> voters() == 2);
+        cluster.resume(4);
+
+        cluster.eventually("a voter is added", Duration.ofSeconds(1), () -> voters() == 3);
+    }
+
+    @Test
+    void aMemberThatHasReplacedAllVotersDoesNotStayTheOnlyOneForTheirGracePeriod() {
+        startWithThreeVoters();
+        for (int voter = 0; voter < 3; voter++) cluster.powerOff(voter);
+        // When the others are back, the crashed ones are overdue, and stay so until they can be evicted.
+        Fault cut = cluster.partition(6);
+        reachesArbiter = index -> index == 6;
+        assertKeepsItsLease(4, 6);
+        cut.heal();
+        reachesArbiter = index -> true;
+
+        assertKeepsItsLease(4, 6);
+        assertThat(voters()).isEqualTo(3);
+
+        assertKeepsItsLease(TAKEOVER + 4 - 8, 3, 4, 5, 6);
+        assertOwnedWithin(0);
+    }
+
+    @Test
+    void onlyVotersCountForTheLargerSide() {
+        startWithThreeVoters();
+        cluster.partition(1, 2);
+        assertKeepsItsLease(6, 1, 2);
         assertOwnedWithin(0);
     }
 

@@ -7,6 +7,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
+import dev.grapevine.core.Limit;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -30,6 +31,7 @@ abstract class RingOnPods {
     IntFunction<Map<String, String>> tags = index -> Map.of();
     IntPredicate hasArbiter = index -> true;
     RingOptions options = THREE;
+    Map<Limit, Integer> limits = Map.of();
     SimulatedCluster cluster;
     Deployment<Ring> rings;
     private int starts;
@@ -42,6 +44,7 @@ abstract class RingOnPods {
 
     void start(int pods, long seed) {
         cluster = SimulatedCluster.of(pods, seed);
+        cluster.shrinkLimits(limits);
         cluster.seedProvider(node -> IntStream.range(0, cluster.size())
                 .filter(index -> !deleted.get(index))
                 .mapToObj(index -> cluster.host(index).address().toString())
