@@ -37,6 +37,9 @@ final class JobInvariants {
     /** For the group to learn that a clock is right again: a choice, of several lease renewals. */
     private static final double CORRECTION_SECONDS = 30;
 
+    /** A lease, and 10 % for drift. */
+    private static final double EVICTION_SECONDS = 4.4;
+
     /** The longest backoff, and some runs before it. */
     private static final double RETRY_SECONDS = 35;
 
@@ -115,11 +118,12 @@ final class JobInvariants {
                         wrong.stream().mapToDouble(clock -> clock.period.from()),
                         sessions.stream().flatMapToDouble(session -> DoubleStream.of(session.from, session.to)))
                 .filter(at -> at <= until)
-                // A member that leaves gives up its lease first, and its clock counts until the epoch ends.
+                // A member loses its lease first, also when its clock jumps, and its clock counts until it is evicted.
                 .flatMap(at -> DoubleStream.of(
                         shareOfWrong(sessions.stream().filter(session -> session.covers(at)), wrong, at),
                         shareOfWrong(
-                                sessions.stream().filter(session -> session.covers(at) || isLeaving(session, at)),
+                                sessions.stream()
+                                        .filter(session -> session.covers(at) || awaitsEviction(history, session, at)),
                                 wrong,
                                 at)))
                 .max()
@@ -156,8 +160,12 @@ final class JobInvariants {
         return new WrongClock(jump.instance().pod().machine(), new Period(jump.at(), until));
     }
 
-    private static boolean isLeaving(Tenure session, double at) {
-        return session.owner.stoppedAt() <= session.to && session.to <= at && at < session.owner.endedAt();
+    private static boolean awaitsEviction(History history, Tenure session, double at) {
+        boolean isLeaving = session.owner.stoppedAt() <= session.to;
+        return session.to <= at
+                && at < session.owner.endedAt()
+                && (isLeaving
+                        || at < session.to + EVICTION_SECONDS * history.setup().slowness());
     }
 
     private static double shareOfWrong(Stream<Tenure> sessions, List<WrongClock> wrong, double at) {
@@ -165,8 +173,9 @@ final class JobInvariants {
                 .filter(clock -> clock.period.overlaps(at, at))
                 .map(WrongClock::machine)
                 .collect(Collectors.toSet());
-        return sessions.mapToInt(
-                        session -> machines.contains(session.owner.pod().machine()) ? 1 : 0)
+        return sessions.map(session -> session.owner)
+                .distinct()
+                .mapToInt(member -> machines.contains(member.pod().machine()) ? 1 : 0)
                 .average()
                 .orElse(0);
     }

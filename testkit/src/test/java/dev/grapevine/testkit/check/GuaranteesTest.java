@@ -266,6 +266,16 @@ class GuaranteesTest {
         assertThat(report.excuses().get("misdated-disk")).isPositive();
     }
 
+    /** A partition ends, and two of the three that are back in the group share a clock. Its jump has cost one its lease. */
+    @Test
+    void theWrongClockOfAMemberThatHasJustLostItsLeaseCountsTowardsAMajority() {
+        var report = new Checker()
+                .replay(
+                        "seed=1799148535265 members=4 jobs shared-machines staggered-start early-reaping arbiter no-ring-size one-ring encryption-key voters=3 settle(0,0,0) isolate-all(0.001,23.502,2) clock-jump(0.015,23.487,3) churn(6.901,16.586,4) clock-jump(17.052,0.583,5)");
+        report.assertPassed();
+        assertThat(report.excuses().get("clock-set-back")).isPositive();
+    }
+
     /** Fifteen of sixteen nodes crash, four in each second, so that every new set of voters has lost one before it can grant. */
     @Test
     @Tag("nightly")
