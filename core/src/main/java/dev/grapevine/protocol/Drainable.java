@@ -20,8 +20,8 @@ public interface Drainable {
     default void adopt(SequenceRange range) {}
 
     /**
-     * Returns the end of the longest prefix of another node's range for which this node needs nothing more, including
-     * large payloads; less than {@code range.first()} if there is none.
+     * Returns the end of the longest prefix of another node's range that this node has received, including large
+     * payloads; less than {@code range.first()} if there is none.
      */
     long heldUpTo(SequenceRange range);
 

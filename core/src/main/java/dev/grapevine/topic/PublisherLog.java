@@ -190,6 +190,13 @@ final class PublisherLog {
         return incomplete.isEmpty() ? contiguousUpTo() : Math.min(contiguousUpTo(), incomplete.firstKey() - 1);
     }
 
+    /** Like {@link #completeUpTo}, but also ends before a batch from {@code first} on that may have been given up. */
+    long receivedFrom(long first) {
+        long number = first;
+        while (number <= skippedUpTo && retained.get(number) instanceof Retained batch && !batch.isGivenUp) number++;
+        return number > skippedUpTo ? completeUpTo() : Math.min(number - 1, completeUpTo());
+    }
+
     boolean hasSeen(long number) {
         return number <= contiguousUpTo() || outOfOrder.containsKey(number);
     }

@@ -194,8 +194,11 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         for (PublisherLog log : context.logs.values()) {
             if (!log.isReliable() || log.retained.isEmpty()) continue;
             if (!log.publisher.origin().equals(context.self) && !adopted.test(log.key)) continue;
-            long last = log.completeUpTo();
-            if (last >= log.retained.firstKey()) ranges.add(new SequenceRange(log.key, log.retained.firstKey(), last));
+            for (Long first = log.retained.firstKey(); first != null && first <= log.completeUpTo(); ) {
+                long last = log.receivedFrom(first);
+                if (last >= first) ranges.add(new SequenceRange(log.key, first, last));
+                first = log.retained.higherKey(Math.max(first, last));
+            }
         }
         return ranges;
     }
@@ -212,7 +215,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     @Override
     public long heldUpTo(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
-        return log == null ? 0 : log.completeUpTo();
+        return log == null ? 0 : log.receivedFrom(range.first());
     }
 
     @Override

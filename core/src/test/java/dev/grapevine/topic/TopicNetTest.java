@@ -16,6 +16,7 @@ import dev.grapevine.membership.MembershipEvent.SelfChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
+import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.topic.TopicEvent.Delivered;
 import dev.grapevine.topic.TopicEvent.Lost;
 import java.util.ArrayList;
@@ -940,6 +941,29 @@ class TopicNetTest {
 
         assertThat(delivered(2)).hasSize(1);
         assertThat(lost(2)).containsExactly("1..1");
+    }
+
+    /** The member that leaves may be the only one that has such a batch, and must report that. */
+    @Test
+    void aBatchThatWasGivenUpIsNeitherConfirmedToALeavingMemberNorHandedOn() {
+        start(3);
+        PublisherId publisher = new PublisherId("away", 1, Guarantee.RELIABLE, 60 * MINUTE_MILLIS);
+        long key = publisher.key();
+        for (int number : List.of(1, 2, 4, 5))
+            net.inject(
+                    2,
+                    new Input.Received<>(
+                            net.address(0),
+                            new TopicMessage.Payload(key, publisher, 0, 0, true, Batches.single(number, new byte[3]))));
+        TopicProtocol holder = net.node(2);
+        PublisherLog log = holder.context.logs.get(key);
+        log.skipTo(log.gapEnd(), List.of());
+
+        assertThat(holder.heldUpTo(new SequenceRange(key, 1, 5))).isEqualTo(2);
+        assertThat(holder.heldUpTo(new SequenceRange(key, 3, 5))).isLessThan(3);
+        assertThat(holder.heldUpTo(new SequenceRange(key, 4, 5))).isEqualTo(5);
+        assertThat(holder.rangesToDrain(adopted -> true))
+                .containsExactly(new SequenceRange(key, 1, 2), new SequenceRange(key, 4, 5));
     }
 
     @Test

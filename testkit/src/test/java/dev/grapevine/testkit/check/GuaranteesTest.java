@@ -276,6 +276,15 @@ class GuaranteesTest {
         assertThat(report.excuses().get("clock-set-back")).isPositive();
     }
 
+    /** A newcomer that loses most packets gives up the earlier messages of the only other node, which then leaves. */
+    @Test
+    void aLeaverReportsTheMessagesThatItsOnlyPeerHasGivenUp() {
+        new Checker()
+                .replay(
+                        "seed=1799148547330 members=2 topics new-addresses short-separation short-grace-period one-ring port-mappings disconnected-pair settle(0,0,0) loss(0.778,85.22,2) restart(10.91,9.28,3) stop(74.406,1.214,4)")
+                .assertPassed();
+    }
+
     /** Fifteen of sixteen nodes crash, four in each second, so that every new set of voters has lost one before it can grant. */
     @Test
     @Tag("nightly")
