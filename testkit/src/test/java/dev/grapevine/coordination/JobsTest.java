@@ -258,6 +258,25 @@ class JobsTest {
         }
     }
 
+    /** For a job that last ran long ago, the lower of two clocks has not been set back, and counts. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aRareJobDoesNotStopTheOthersOnAMemberWhoseClockWasSetBack(SimulatedCluster cluster) {
+        start(cluster);
+        cluster.node(2).close();
+        List<JobRun> runs = new ArrayList<>();
+        group(cluster, 1).jobs().schedule("j", EVERY_SECOND, runs::add);
+        group(cluster, 1).jobs().schedule("rare", DAILY, run -> {});
+        cluster.runFor(ofSeconds(40));
+        cluster.simulation().setWallOffset(cluster.host(1), -ofSeconds(30).toMillis());
+        cluster.runFor(ofMillis(5_500));
+
+        group(cluster, 1).jobs().trigger("rare").join();
+        cluster.runFor(ofSeconds(10));
+
+        assertThat(gaps(runs)).containsOnly(1L);
+        assertUpToDate(cluster, runs);
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void aClockThatIsSetBackByMinutesDoesNotHandTheScheduleToOneThatIsADayAhead(SimulatedCluster cluster) {
         List<JobRun> runs = deploy(cluster, EVERY_SECOND, JobOptions.DEFAULT, run -> {});

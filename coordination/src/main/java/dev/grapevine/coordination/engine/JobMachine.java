@@ -160,7 +160,7 @@ public final class JobMachine {
 
     /** Judges as of when the attempt is due, since another member's clock may already show that time. */
     private long fitness(JobRecord record) {
-        long startMillis = table.clock.estimate() + Math.min(millisUntilWork(), GroupClock.MAX_SKEW_MILLIS);
+        long startMillis = table.clock.estimate(record) + Math.min(millisUntilWork(), GroupClock.MAX_SKEW_MILLIS);
         boolean isRetryNext = policy.isRetryNext(record, table.control(name), startMillis, ageMillis());
         return fitness.of(record, isRetryNext, group.isReady);
     }
@@ -216,7 +216,7 @@ public final class JobMachine {
         if (!hasAnnouncedSchedule
                 || !table.clock.hasBeenRead() && standby.isFirst()
                 || JobPolicy.isOutdated(record, control, group.epochMillis)) return 0;
-        long now = table.clock.estimate();
+        long now = table.clock.estimate(record);
         return Math.max(0, policy.due(record, control, now) - now);
     }
 

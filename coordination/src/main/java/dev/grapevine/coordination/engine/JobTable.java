@@ -153,13 +153,15 @@ public final class JobTable {
 
     /** Returns by how many milliseconds the job's schedule is ahead of the group's clock, which has then been set back. */
     public long aheadMillis(JobMachine job) {
-        return clock.hasBeenRead() ? record(job.name).cursor() - clock.estimate() : 0;
+        JobRecord record = record(job.name);
+        return clock.hasBeenRead() ? record.cursor() - clock.estimate(record) : 0;
     }
 
     /** Returns for how many milliseconds the oldest occurrence that still has a retry has been undone. */
     public long retriedMillis(JobMachine job) {
-        return record(job.name).retries().stream()
-                .mapToLong(retry -> clock.estimate() - retry.scheduled())
+        JobRecord record = record(job.name);
+        return record.retries().stream()
+                .mapToLong(retry -> clock.estimate(record) - retry.scheduled())
                 .max()
                 .orElse(0);
     }
