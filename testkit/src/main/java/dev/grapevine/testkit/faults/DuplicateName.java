@@ -1,6 +1,7 @@
 package dev.grapevine.testkit.faults;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Status;
 import dev.grapevine.testkit.SimulatedCluster;
 import dev.grapevine.testkit.history.Instance;
 import dev.grapevine.testkit.history.Setup.Option;
@@ -32,7 +33,7 @@ public final class DuplicateName {
         Cluster cluster = fault.cluster;
         double seconds = Math.min(fault.seconds, MAX_SECONDS);
         if (!cluster.await(() -> cluster.writer.isCalm() && !cluster.hasImpostor, MAX_SECONDS)) return;
-        fault.victim().ifPresent(victim -> {
+        fault.victim().filter(DuplicateName::isAliveForAll).ifPresent(victim -> {
             cluster.hasImpostor = true;
             victim.record(new ImpostorStarted());
             SimulatedCluster impostor = start(cluster, victim);
@@ -43,6 +44,13 @@ public final class DuplicateName {
             victim.record(new ImpostorStopped());
             cluster.hasImpostor = false;
         });
+    }
+
+    /** The suspicion that a fault has caused outlasts it. */
+    private static boolean isAliveForAll(Instance victim) {
+        return victim.history().running().stream()
+                .flatMap(peer -> peer.node().member(victim.name()).stream())
+                .allMatch(member -> member.status() == Status.ALIVE);
     }
 
     private static SimulatedCluster start(Cluster cluster, Instance victim) {

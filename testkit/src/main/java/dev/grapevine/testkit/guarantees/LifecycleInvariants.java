@@ -86,14 +86,16 @@ final class LifecycleInvariants {
     private static boolean hadNoReadyPeer(History history, Event<?> event) {
         return history.events(Lifecycle.Ready.class).stream()
                 .filter(ready -> ready.at() < event.at() - History.EVENTUALLY)
-                .noneMatch(ready -> ready.instance().endedAt() > event.at() && !cannotBeInSync(history, ready));
+                .noneMatch(ready ->
+                        ready.instance().endedAt() > event.at() && !cannotBeInSync(history, ready, event.at()));
     }
 
-    /** One that has given up on its seeds is ready with nothing. It vouches for others only once it has met one that has the data. */
-    private static boolean cannotBeInSync(History history, Event<Lifecycle.Ready> ready) {
+    /** One that has given up on its seeds is ready with nothing. It vouches for others only once it has synced with one that has the data. */
+    private static boolean cannotBeInSync(History history, Event<Lifecycle.Ready> ready, double until) {
         return ready.fact().peers().isEmpty()
                 && history.instances().stream()
-                        .noneMatch(other -> other.readyAt() < ready.at() && other.endedAt() > ready.at());
+                        .noneMatch(other -> other.readyAt() < ready.at()
+                                && history.lastHealthy(Math.min(other.endedAt(), until)) > ready.at());
     }
 
     private static void noFalseFailure(History history, Checks checks) {

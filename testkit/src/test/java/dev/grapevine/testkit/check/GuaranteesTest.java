@@ -285,6 +285,25 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A node starts cold behind a partition, and meets the one with the data a tenth of a second before that crashes. */
+    @Test
+    void aNodeThatHasMetTheOnlyHolderOnlyBrieflyVouchesForNobody() {
+        var report = new Checker()
+                .replay(
+                        "seed=1799151053896 members=1 expiry sets shared-machines new-addresses short-separation arbiter no-ring-size one-ring custom-times slow-replication large-values settle(0,0,0) scale-out(0.344,23.587,2) crash-on-event(23.704,0.569,3)");
+        report.assertPassed();
+        assertThat(report.excuses().get("failed-holders")).isPositive();
+    }
+
+    /** The others declare a node failed half a second after its fault has ended. A second process would rightly get its name then. */
+    @Test
+    void noDuplicateStartsWhileItsNameIsListedAsFailed() {
+        new Checker()
+                .replay(
+                        "seed=1799151053984 members=3 topics new-addresses short-grace-period encryption-key port-mappings disconnected-pair small-topic-buffer bursts light-load duplicate-name(0,0.073,1) firewall(0.058,1.053,2) partition(0.201,8.813,3) one-way(13.614,0.94,4) duplicate-name(1.55,2.479,5)")
+                .assertPassed();
+    }
+
     /** Fifteen of sixteen nodes crash, four in each second, so that every new set of voters has lost one before it can grant. */
     @Test
     @Tag("nightly")
