@@ -45,6 +45,8 @@ final class TopicInvariants {
 
     private record Arrival(Instance instance, String message, boolean isSlow) {}
 
+    private static final double GENERATION_SAMPLE_SECONDS = 0.5;
+
     private TopicInvariants() {}
 
     private static void noDuplicates(History history, Checks checks) {
@@ -70,7 +72,11 @@ final class TopicInvariants {
         for (Event<Published> published : history.events(Published.class)) {
             if (!published.fact().topic().equals(TopicWorkload.FIFO)) continue;
             if (published.fact().sequence() == 1) currentRun.put(published.instance(), published);
-            runByMessage.put(published.fact().message(), currentRun.getOrDefault(published.instance(), published));
+            // Those that were waiting at that time keep their numbers, and go out in the new generation.
+            Object run = currentRun.getOrDefault(published.instance(), published);
+            long before = newGenerations(history, published.instance(), published.at());
+            if (before == newGenerations(history, published.instance(), published.at() + GENERATION_SAMPLE_SECONDS))
+                runByMessage.put(published.fact().message(), List.of(run, before));
         }
         Map<List<Object>, Long> latest = new HashMap<>();
         for (Event<Received> received : history.events(Received.class)) {
@@ -84,6 +90,14 @@ final class TopicInvariants {
                     message.message(),
                     () -> received.instance() + " got the sequence number " + message.sequence() + " after " + before);
         }
+    }
+
+    private static long newGenerations(History history, Instance publisher, double until) {
+        return history.events(MemberWorkload.Generation.class).stream()
+                .filter(generation -> generation.instance() == publisher)
+                .skip(1)
+                .filter(generation -> generation.at() <= until)
+                .count();
     }
 
     private static void messageOrLossEvent(History history, Checks checks) {

@@ -304,6 +304,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A node sets its state aside while a message waits. A newcomer gets that one before those of the earlier generation. */
+    @Test
+    void aMessageThatWaitedForANewGenerationBelongsToThat() {
+        var report = new Checker()
+                .replay(
+                        "seed=1799151057233 members=3 ledger topics shared-machines staggered-start kubernetes early-reaping short-separation arbiter short-grace-period no-ring-size encryption-key reordering sidecars disconnected-pair flat-tree-members=2 return-group=2 members-per-summary=3 all-to-all-sync-members=2 history-kibibytes=8 counter-runs=2 counters-per-compaction=2 ended-set-siblings=2 writes-per-input=2 buffered-ranges=3 listed-buckets=2 reconciliation-sessions=2 forwarded-watches=3 batches-in-flight=2 batches-ahead=33 gap-batches=3 running-queries=2 renewals-per-batch=2 queued-changes=3 settle(0,0,0) loss(0.234,42.148,2) crash(0.001,1.433,3) crash(2.753,39.395,4) slow-arbiter(10.967,90.262,5) one-way(27.57,0.771,6)");
+        report.assertPassed();
+        assertThat(report.excuses().get("set-aside")).isPositive();
+    }
+
     /** Fifteen of sixteen nodes crash, four in each second, so that every new set of voters has lost one before it can grant. */
     @Test
     @Tag("nightly")
