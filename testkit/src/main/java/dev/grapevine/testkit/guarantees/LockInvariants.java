@@ -22,7 +22,7 @@ final class LockInvariants {
     /** Longer than a failover. */
     static final double WATCHED = 10;
 
-    /** A hold of so many seconds, for which others wait in vain, is worth an alarm. */
+    /** A hold of so many seconds, while others time out, is worth an alarm. */
     private static final double STUCK = 180;
 
     private static final double HALF_A_LEASE = 2;
@@ -162,7 +162,7 @@ final class LockInvariants {
                         at,
                         hold.resource,
                         () -> hold.owner + " has held " + hold.resource
-                                + " for three minutes, others wait in vain, and nobody reports that");
+                                + " for three minutes, others time out, and nobody reports that");
             }
     }
 }
