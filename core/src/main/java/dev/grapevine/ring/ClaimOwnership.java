@@ -64,6 +64,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     private final ClaimBarrier barrier = new ClaimBarrier();
     private final OwnSlots ownSlots = new OwnSlots();
     private RingMembers members = RingMembers.NONE;
+    private RingMembers firstAsked = RingMembers.NONE; // the members when this node's claim first went out
     private OwnerTable table = OwnerTable.EMPTY;
     private int weight = ABSENT;
     private int announcedWeight = ABSENT;
@@ -225,9 +226,20 @@ final class ClaimOwnership implements OwnershipStrategy {
             progress.add(
                     granted == null
                             ? new Progress(1, 0, null)
-                            : new Progress(granted.isEstablished() ? 0 : 1, 0, granted.releasing()));
+                            : new Progress(
+                                    granted.isEstablished() && isUnchanged(participant.name()) ? 0 : 1,
+                                    0,
+                                    granted.releasing()));
         }
         return Handoff.available(missing, table, self, progress);
+    }
+
+    /** A member that has raised its weight since its grant is not established with that weight. */
+    private boolean isUnchanged(String name) {
+        return firstAsked.live(name) instanceof Live then
+                && members.live(name) instanceof Live now
+                && then.member().generation() == now.member().generation()
+                && then.member().incarnation() == now.member().incarnation();
     }
 
     private void grantClaims(RingContext context) {
@@ -261,7 +273,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     private void sendClaims(RingContext context) {
         claimSentNanos = context.nowNanos();
         if (!isAnnounced(context)) return;
-        claimsSent++;
+        if (claimsSent++ == 0) firstAsked = members;
         Claim claim = new Claim(context.selfName(), context.node().self().incarnation(), claimId, members.hash());
         awaited = members.live().stream()
                 .filter(peer -> !hasGranted(peer, context))

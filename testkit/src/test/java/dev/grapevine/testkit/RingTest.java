@@ -396,6 +396,26 @@ class RingTest {
         awaitOwned(cluster);
     }
 
+    /** A newcomer takes the keys that a silent member cannot have because another outranks it. That one had no weight then. */
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aMemberThatRaisesItsWeightDoesNotVouchForTheKeysOfASilentOne(SimulatedCluster cluster) {
+        cluster.node(1).setTags(Map.of("weight", "0"));
+        openAll(cluster);
+        cluster.pause(2);
+        Grapevine newcomer = cluster.add();
+        cluster.eventually(
+                "it has some keys", Duration.ofMillis(600), () -> KEYS.stream().anyMatch(ring(newcomer)::owns));
+
+        cluster.node(1).setTags(Map.of("weight", "1"));
+
+        cluster.always(
+                "one owner at most",
+                Duration.ofMillis(300),
+                () -> KEYS.stream().allMatch(key -> ownersOf(cluster, key).size() <= 1));
+        cluster.resume(2);
+        awaitOwned(cluster);
+    }
+
     @GrapevineTest(nodes = 3, seeds = 2)
     @Tag("slow")
     void keysMoveWithinASecondWhileTheJoinerStillReceivesState(SimulatedCluster cluster) {
