@@ -31,13 +31,13 @@ final class RangeSet {
         lastByFirst.put(first, last);
     }
 
-    /**
-     * Adds a number. If the ranges would no longer fit in a message, merges the lowest two, including the gap between
-     * them.
-     */
-    void addWithinLimit(long number) {
-        add(new Range(number, number));
-        if (lastByFirst.size() > RumorMessage.MAX_RANGES)
+    int rangeCount() {
+        return lastByFirst.size();
+    }
+
+    /** Adds the lowest gaps until at most this many ranges remain, which must be 1 or more. */
+    void mergeLowest(int maxRanges) {
+        while (lastByFirst.size() > maxRanges)
             add(new Range(lastByFirst.pollFirstEntry().getKey(), lastByFirst.firstKey()));
     }
 

@@ -14,9 +14,6 @@ public sealed interface RumorMessage extends Encodable {
     /** Maximum number of hops that are counted. */
     int MAX_HOPS = 65_535;
 
-    /** Maximum number of ranges of one source in a message. */
-    int MAX_RANGES = 1_000;
-
     /** Consecutive rumors of one source. */
     record Range(long first, long last) {}
 
@@ -26,7 +23,7 @@ public sealed interface RumorMessage extends Encodable {
 
         @Override
         public SourceRanges visitFields(Fields f) {
-            return new SourceRanges(f.i64(source), f.deltaList(ranges, MAX_RANGES, 2, START, (range, before) -> {
+            return new SourceRanges(f.i64(source), f.deltaList(ranges, Integer.MAX_VALUE, 2, START, (range, before) -> {
                 long minGap = before.last() == 0 ? 1 : 2;
                 long first =
                         before.last() + f.varint(range.first() - before.last(), minGap, MAX_SEQUENCE - before.last());

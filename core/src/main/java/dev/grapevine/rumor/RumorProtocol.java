@@ -48,6 +48,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     private static final int OVERHEAD_BYTES = 250; // estimated memory per rumor besides its payload
     private static final int MAX_SOURCES = 100_000;
+    // Gaps between stored rumors are bounded by the store. Those before them would grow for as long as their source runs.
+    private static final int MAX_OLD_GAPS = 1_000;
     private static final long MAX_ROUND_BYTES = 4 << 20;
     private static final int MAX_BACKOFF_INTERVALS = 64; // between comparisons that find nothing
 
@@ -382,8 +384,10 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             drop(oldestFirst.first());
         }
         Source source = sources.computeIfAbsent(copy.source(), Source::new);
-        source.seen.addWithinLimit(copy.sequence());
-        source.stored.addWithinLimit(copy.sequence());
+        Range number = new Range(copy.sequence(), copy.sequence());
+        source.seen.add(number);
+        source.stored.add(number);
+        source.seen.mergeLowest(source.stored.rangeCount() + MAX_OLD_GAPS);
         source.rumors.put(copy.sequence(), stored);
         source.receivedNanos = nowNanos;
         sources.putLast(source.id, source);
@@ -465,12 +469,18 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         return parts;
     }
 
-    private void offer(Address to, Digest digest) {
-        Map<Long, RangeSet> remote = new HashMap<>(); // iterated, but the order has no effect
-        for (SourceRanges entry : digest.sources()) {
-            RangeSet remoteRanges = remote.computeIfAbsent(entry.source(), source -> new RangeSet());
-            for (Range range : entry.ranges()) remoteRanges.add(range);
+    /** Merges entries of the same source, so that a message which repeats one costs no more than a single entry. */
+    private static Map<Long, RangeSet> bySource(List<SourceRanges> entries) {
+        Map<Long, RangeSet> merged = new TreeMap<>();
+        for (SourceRanges entry : entries) {
+            RangeSet ranges = merged.computeIfAbsent(entry.source(), source -> new RangeSet());
+            for (Range range : entry.ranges()) ranges.add(range);
         }
+        return merged;
+    }
+
+    private void offer(Address to, Digest digest) {
+        Map<Long, RangeSet> remote = bySource(digest.sources());
         Map<Long, SourceRanges> offered = new TreeMap<>();
         List<SourceRanges> local = recentRanges(digest.complete() || isTextbook() ? Long.MAX_VALUE : hotNanos());
         for (SourceRanges entry : local) if (!remote.containsKey(entry.source())) offered.put(entry.source(), entry);
@@ -494,18 +504,17 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         }
         List<SourceRanges> wanted = new ArrayList<>();
         boolean canRefetch = storedBytes < maxStoredBytes / 2; // there is room for rumors that expired here too early
-        for (SourceRanges entry : offered) {
-            Source local = sources.get(entry.source());
-            if (entry.source() == localSourceId
-                    && (local == null || !local.seen.missing(entry.ranges()).isEmpty())) continue;
-            List<Range> missing = entry.ranges();
+        bySource(offered).forEach((id, ranges) -> {
+            Source local = sources.get(id);
+            List<Range> missing = ranges.from(1);
+            if (id == localSourceId && (local == null || !local.seen.missing(missing).isEmpty())) return;
             if (local != null) missing = (canRefetch ? local.stored : local.seen).missing(missing);
-            missing = unrequested(entry.source(), missing);
-            if (missing.isEmpty()) continue;
-            RangeSet pending = requested.computeIfAbsent(entry.source(), source -> new RangeSet());
+            missing = unrequested(id, missing);
+            if (missing.isEmpty()) return;
+            RangeSet pending = requested.computeIfAbsent(id, source -> new RangeSet());
             for (Range range : missing) pending.add(range);
-            wanted.add(new SourceRanges(entry.source(), missing));
-        }
+            wanted.add(new SourceRanges(id, missing));
+        });
         for (List<SourceRanges> part : split(wanted, Digest.OVERHEAD_BYTES)) send(from, new Request(part));
     }
 

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Keeps a leaving node in the cluster until others have the writes that it acknowledged. The protocols spread the data
@@ -57,14 +58,14 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
 
     /** A polled member and its last response. */
     private static final class Peer {
-        final Map<Source, List<SequenceRange>> held = new HashMap<>(); // never iterated
+        final Map<Source, TreeMap<Long, Long>> held = new HashMap<>(); // last by first number; never iterated
         Kind lastMessage = Kind.REQUEST;
 
         long heldUpTo(Item item) {
-            long upTo = item.range().first() - 1;
-            for (SequenceRange range : held.getOrDefault(sourceOf(item), List.of()))
-                if (range.first() <= item.range().first()) upTo = Math.max(upTo, range.last());
-            return upTo;
+            long first = item.range().first();
+            TreeMap<Long, Long> ranges = held.get(sourceOf(item));
+            Map.Entry<Long, Long> range = ranges == null ? null : ranges.floorEntry(first);
+            return range == null ? first - 1 : Math.max(first - 1, range.getValue());
         }
 
         boolean holdsAll(List<Item> items) {
@@ -223,8 +224,8 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
         peer.held.clear();
         for (Item item : response.items())
             peer.held
-                    .computeIfAbsent(sourceOf(item), source -> new ArrayList<>(1))
-                    .add(item.range());
+                    .computeIfAbsent(sourceOf(item), source -> new TreeMap<>())
+                    .put(item.range().first(), item.range().last());
     }
 
     /** Returns the end of the prefix of an item that a staying member holds. */

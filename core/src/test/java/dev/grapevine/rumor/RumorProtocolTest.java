@@ -9,6 +9,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
+import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.rumor.RumorMessage.Digest;
 import dev.grapevine.rumor.RumorMessage.Payload;
 import dev.grapevine.rumor.RumorMessage.Payloads;
@@ -212,6 +213,35 @@ class RumorProtocolTest {
         }
         assertThat(low).isEqualTo(Long.MIN_VALUE); // Long.MAX_VALUE + 1, so the whole id space is covered
         assertThat(sources).isEqualTo(500);
+    }
+
+    /** A burst in which every other datagram is lost. The gaps once counted as received beyond a thousand. */
+    @Test
+    void everyGapIsFilledHoweverManyThereAre() {
+        int rumors = 6_000;
+        threeNodes.net.partition(0, 1, 1);
+        for (int sequence = 1; sequence <= rumors; sequence++) {
+            Payloads copy = new Payloads(List.of(payload(sequence, 0, 1)));
+            threeNodes.net.inject(sequence % 2, new Input.Received<>(peerC, copy));
+        }
+        assertThat(threeNodes.net.node(1).heldUpTo(new SequenceRange(SOURCE, 1, rumors)))
+                .isOne();
+        threeNodes.net.heal();
+        threeNodes.runRounds(100);
+        assertThat(threeNodes.deliveries).isEqualTo(3 * rumors);
+        assertThat(threeNodes.receivedTwice).isEmpty();
+    }
+
+    @Test
+    void onlyTheLastThousandGapsBeforeTheStoredRumorsAreRemembered() {
+        for (int gap = 1; gap <= 1_500; gap++)
+            receive(peerB, new Payloads(List.of(payload(2L * gap - 1, RumorNet.DAY / 1_000_000 - 1, 1))));
+        threeNodes.net.partition(0, 1, 1);
+        threeNodes.runRounds(1); // they expire
+        receive(peerB, new Payloads(List.of(payload(3_001, 0, 1))));
+
+        assertThat(receive(peerB, new Payloads(List.of(payload(2 * 500, 0, 1))))).isEmpty();
+        assertThat(receive(peerB, new Payloads(List.of(payload(2 * 501, 0, 1))))).hasSize(1);
     }
 
     // ---- many nodes
