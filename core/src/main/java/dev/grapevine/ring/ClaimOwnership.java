@@ -5,13 +5,10 @@ import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.internal.Invariant;
 import dev.grapevine.membership.Member;
-import dev.grapevine.ring.Handoff.Progress;
-import dev.grapevine.ring.OwnerTable.Participant;
 import dev.grapevine.ring.RingMembers.Live;
 import dev.grapevine.ring.RingMessage.Agreed;
 import dev.grapevine.ring.RingMessage.Claim;
 import dev.grapevine.ring.RingMessage.Grant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,17 +51,13 @@ final class ClaimOwnership implements OwnershipStrategy {
     // Batches the grants of a large ring, for a twentieth of the guarantee join-handoff.
     private static final long ACQUIRE_INTERVAL_NANOS = 50 * MS;
 
-    /** A grant from this process of a member. */
-    private record Granted(long generation, boolean isEstablished, Slots releasing) {}
-
     private final Holdings holdings;
     private final Map<String, Claim> claims = new TreeMap<>(); // of others, not granted yet
     private final SortedSet<String> untried = new TreeSet<>(); // those of them that may be grantable by now
-    private final Map<String, Granted> grants = new HashMap<>(); // for this node's claim; never iterated
+    private final Map<String, Grant> grants = new HashMap<>(); // for this node's claim; never iterated
     private final ClaimBarrier barrier = new ClaimBarrier();
     private final OwnSlots ownSlots = new OwnSlots();
     private RingMembers members = RingMembers.NONE;
-    private RingMembers firstAsked = RingMembers.NONE; // the members when this node's claim first went out
     private OwnerTable table = OwnerTable.EMPTY;
     private int weight = ABSENT;
     private int announcedWeight = ABSENT;
@@ -98,12 +91,12 @@ final class ClaimOwnership implements OwnershipStrategy {
         }
         if (message instanceof Grant grant && grant.claimId() == claimId && !isEstablished) {
             if (context.node().member(grant.member()) == null) return;
-            Granted before = grants.get(grant.member());
+            Grant before = grants.get(grant.member());
             // A partial grant goes over TCP, and may be overtaken by the full one.
             if (before != null
                     && before.generation() == grant.generation()
                     && before.releasing().isEmpty()) return;
-            grants.put(grant.member(), new Granted(grant.generation(), grant.isEstablished(), grant.releasing()));
+            grants.put(grant.member(), grant);
             if (grant.isEstablished()) settledNanos = 0; // it vouches for the member list
             long delay = grants.size() + 1 >= members.live().size() ? 0 : ACQUIRE_INTERVAL_NANOS;
             acquireNanos = Math.min(acquireNanos, context.nowNanos() + delay);
@@ -206,40 +199,28 @@ final class ClaimOwnership implements OwnershipStrategy {
     }
 
     private boolean hasGranted(Live peer, RingContext context) {
-        Granted granted = grants.get(peer.name());
-        return peer.name().equals(context.selfName())
-                || granted != null
-                        && granted.generation() == peer.member().generation()
-                        && granted.releasing().isEmpty();
+        return peer.name().equals(context.selfName()) || releasing(peer) instanceof Slots slots && slots.isEmpty();
+    }
+
+    /** Returns the claimed slots that this process of a member may still hold; null if it has not said. */
+    private @Nullable Slots releasing(Live peer) {
+        Grant grant = grants.get(peer.name());
+        return grant == null || grant.generation() != peer.member().generation() ? null : grant.releasing();
     }
 
     /**
-     * Returns the slots that are free although some grants are missing. Every member has released what an established
-     * one outranks it in, so those count as having entered first.
+     * Returns the slots that are free although a listener is slow. A silent member may not know of this node, and then takes
+     * any slot that the members it knows give up.
      */
     private Slots granted(Slots missing, RingContext context) {
-        List<Progress> progress = new ArrayList<>();
-        int self = -1;
-        for (Participant participant : table.participants()) {
-            if (participant.name().equals(context.selfName())) self = progress.size();
-            Granted granted = grants.get(participant.name());
-            progress.add(
-                    granted == null
-                            ? new Progress(1, 0, null)
-                            : new Progress(
-                                    granted.isEstablished() && isUnchanged(participant.name()) ? 0 : 1,
-                                    0,
-                                    granted.releasing()));
+        Slots free = missing;
+        for (Live peer : members.live()) {
+            if (peer.name().equals(context.selfName()) || peer.ring().weight() == 0) continue;
+            Slots releasing = releasing(peer);
+            if (releasing == null) return Slots.NONE;
+            free = free.minus(releasing);
         }
-        return Handoff.available(missing, table, self, progress);
-    }
-
-    /** A member that has raised its weight since its grant is not established with that weight. */
-    private boolean isUnchanged(String name) {
-        return firstAsked.live(name) instanceof Live then
-                && members.live(name) instanceof Live now
-                && then.member().generation() == now.member().generation()
-                && then.member().incarnation() == now.member().incarnation();
+        return free;
     }
 
     private void grantClaims(RingContext context) {
@@ -273,7 +254,7 @@ final class ClaimOwnership implements OwnershipStrategy {
     private void sendClaims(RingContext context) {
         claimSentNanos = context.nowNanos();
         if (!isAnnounced(context)) return;
-        if (claimsSent++ == 0) firstAsked = members;
+        claimsSent++;
         Claim claim = new Claim(context.selfName(), context.node().self().incarnation(), claimId, members.hash());
         awaited = members.live().stream()
                 .filter(peer -> !hasGranted(peer, context))

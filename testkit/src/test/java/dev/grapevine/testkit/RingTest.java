@@ -396,24 +396,42 @@ class RingTest {
         awaitOwned(cluster);
     }
 
-    /** A newcomer takes the keys that a silent member cannot have because another outranks it. That one had no weight then. */
+    /** Node 2 misses a join, and then hears first that node 1 gives up its keys. It is next in line for some that have moved. */
+    @GrapevineTest(nodes = 3, seeds = 4)
+    void aMemberThatHasMissedAJoinTakesNoKeyOfTheNewcomer(SimulatedCluster cluster) {
+        openAll(cluster);
+        Fault loss = cluster.partition(2);
+        cluster.add();
+        cluster.runFor(Duration.ofMillis(700));
+        loss.heal();
+
+        cluster.after(Duration.ZERO, cluster.node(1)::leave);
+
+        neverTwoOwners(cluster, Duration.ofSeconds(2));
+        awaitOwned(cluster);
+    }
+
+    /** Node 1 has granted the claim, and then outranks silent node 2 in keys that node 2 still holds. */
     @GrapevineTest(nodes = 3, seeds = 2)
     void aMemberThatRaisesItsWeightDoesNotVouchForTheKeysOfASilentOne(SimulatedCluster cluster) {
         cluster.node(1).setTags(Map.of("weight", "0"));
         openAll(cluster);
         cluster.pause(2);
-        Grapevine newcomer = cluster.add();
-        cluster.eventually(
-                "it has some keys", Duration.ofMillis(600), () -> KEYS.stream().anyMatch(ring(newcomer)::owns));
+        cluster.add();
+        cluster.runFor(Duration.ofMillis(400));
 
         cluster.node(1).setTags(Map.of("weight", "1"));
 
-        cluster.always(
-                "one owner at most",
-                Duration.ofMillis(300),
-                () -> KEYS.stream().allMatch(key -> ownersOf(cluster, key).size() <= 1));
+        neverTwoOwners(cluster, Duration.ofMillis(300));
         cluster.resume(2);
         awaitOwned(cluster);
+    }
+
+    private void neverTwoOwners(SimulatedCluster cluster, Duration during) {
+        cluster.always(
+                "one owner at most",
+                during,
+                () -> KEYS.stream().allMatch(key -> ownersOf(cluster, key).size() <= 1));
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
