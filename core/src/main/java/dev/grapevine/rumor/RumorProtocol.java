@@ -48,7 +48,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     private static final int OVERHEAD_BYTES = 250; // estimated memory per rumor besides its payload
     private static final int MAX_SOURCES = 100_000;
-    // Gaps between stored rumors are bounded by the store. Those before them would grow for as long as their source runs.
+    // Gaps between stored rumors are bounded by the store. Those before them would grow for as long as their source
+    // runs.
     private static final int MAX_OLD_GAPS = 1_000;
     private static final long MAX_ROUND_BYTES = 4 << 20;
     private static final int MAX_BACKOFF_INTERVALS = 64; // between comparisons that find nothing
@@ -507,7 +508,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         bySource(offered).forEach((id, ranges) -> {
             Source local = sources.get(id);
             List<Range> missing = ranges.from(1);
-            if (id == localSourceId && (local == null || !local.seen.missing(missing).isEmpty())) return;
+            if (id == localSourceId
+                    && (local == null || !local.seen.missing(missing).isEmpty())) return;
             if (local != null) missing = (canRefetch ? local.stored : local.seen).missing(missing);
             missing = unrequested(id, missing);
             if (missing.isEmpty()) return;

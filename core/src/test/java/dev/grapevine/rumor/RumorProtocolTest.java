@@ -240,8 +240,10 @@ class RumorProtocolTest {
         threeNodes.runRounds(1); // they expire
         receive(peerB, new Payloads(List.of(payload(3_001, 0, 1))));
 
-        assertThat(receive(peerB, new Payloads(List.of(payload(2 * 500, 0, 1))))).isEmpty();
-        assertThat(receive(peerB, new Payloads(List.of(payload(2 * 501, 0, 1))))).hasSize(1);
+        assertThat(receive(peerB, new Payloads(List.of(payload(2 * 500, 0, 1)))))
+                .isEmpty();
+        assertThat(receive(peerB, new Payloads(List.of(payload(2 * 501, 0, 1)))))
+                .hasSize(1);
     }
 
     // ---- many nodes

@@ -196,6 +196,7 @@ class GroupMachineTest {
         private static final List<String> NAMES = List.of("a", "b", "c");
         final Map<String, GroupMachine> machines = new TreeMap<>();
         final ArrayDeque<Call> calls = new ArrayDeque<>();
+        private GroupView view = GroupView.NONE;
 
         Trio() {
             for (String name : NAMES) {
@@ -217,8 +218,13 @@ class GroupMachineTest {
                     .toList();
             OwnerTable owners = new OwnerTable(List.of(new OwnerTable.Participant(owner, 1, "")));
             MemberTree tree = new MemberTree(peers, 0, Limits.DEFAULT);
+            view = new GroupView(epoch, NAMES, tree, owners, NAMES, List.of(), 1, 0, false);
+            advanceTo(0);
+        }
+
+        void advanceTo(long nowNanos) {
             for (GroupMachine machine : machines.values()) {
-                machine.begin(new GroupView(epoch, NAMES, tree, owners, NAMES, List.of(), 1, 0, false), 0, 0);
+                machine.begin(view, nowNanos, 0);
                 machine.end();
             }
         }
@@ -227,7 +233,7 @@ class GroupMachineTest {
             List<ChargeResult> results = new ArrayList<>();
             GroupMachine machine = machines.get(client);
             machine.limits()
-                    .take(new Charge(7, SECOND, 3, 1), false, SECOND, (result, isFallback) -> results.add(result));
+                    .take(new Charge(7, 60 * SECOND, 3, 1), false, SECOND, (result, isFallback) -> results.add(result));
             machine.end();
             return results;
         }
@@ -262,6 +268,20 @@ class GroupMachineTest {
                                 .as("%s asks; %d messages, on to %s, %d messages", client, first, nextOwner, second)
                                 .containsExactly(List.of(new ChargeResult(2, 0)), List.of(new ChargeResult(1, 0)));
                     }
+    }
+
+    @Test
+    void aRequestWhoseAnswerIsLostHasTakenItsToken() {
+        Trio trio = new Trio();
+        trio.enter(1, "a");
+        trio.take("a");
+        trio.deliver(1_000);
+        List<ChargeResult> lost = trio.take("b");
+        trio.deliver(1);
+        trio.advanceTo(SECOND);
+
+        assertThat(lost).containsExactly(ChargeResult.UNDECIDED);
+        assertThat(trio.take("a")).containsExactly(new ChargeResult(0, 0));
     }
 
     @Test

@@ -276,6 +276,14 @@ class GuaranteesTest {
         assertThat(report.excuses().get("clock-set-back")).isPositive();
     }
 
+    /** A zone fails before the ring has ever run. Its nodes are a minority of six, but could be a majority of three voters. */
+    @Test
+    void aFirstStartWaitsForFailedNodesThatCouldBeMostOfTheVoters() {
+        var report = new Checker().replay("seed=9710083 members=6 locks zones arbiter voters=3 zone-outage(0.042,1,2)");
+        report.assertPassed();
+        assertThat(report.excuses().get("first-start")).isPositive();
+    }
+
     /** A newcomer that loses most packets gives up the earlier messages of the only other node, which then leaves. */
     @Test
     void aLeaverReportsTheMessagesThatItsOnlyPeerHasGivenUp() {
