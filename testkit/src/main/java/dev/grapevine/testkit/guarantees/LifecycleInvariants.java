@@ -41,6 +41,10 @@ final class LifecycleInvariants {
     /** A member that is not in sync asks the others once a second. */
     private static final double POLL_SECONDS = 2;
 
+    /** The reasons to reject a packet that no duplicate, restart or reused address explains. */
+    private static final Set<String> MALFORMED =
+            Set.of("truncated", "too_large", "bad_value", "bad_utf8", "unknown_version");
+
     static final List<Invariant> ALL = List.of(
             new Invariant("members-converge", LifecycleInvariants::membersConverge),
             new Invariant("no-operator", LifecycleInvariants::noOperator),
@@ -53,6 +57,7 @@ final class LifecycleInvariants {
             new Invariant("close-drains", LifecycleInvariants::closeDrains),
             Timed.invariant("healthy-close-leaves-nothing", LifecycleInvariants::healthyCloseLeavesNothing),
             new Invariant("no-accidental-merge", LifecycleInvariants::noAccidentalMerge),
+            new Invariant("packets-are-well-formed", LifecycleInvariants::packetsAreWellFormed),
             new Invariant("no-growth", LifecycleInvariants::noGrowth));
 
     private LifecycleInvariants() {}
@@ -273,6 +278,17 @@ final class LifecycleInvariants {
                     merges.isEmpty() ? reuse.at() : merges.getFirst().at(),
                     "AddressReused",
                     () -> merges.getFirst().fact().evidence());
+    }
+
+    /** An encoder does not check the limits of its fields, so only the receiver notices a message that exceeds them. */
+    private static void packetsAreWellFormed(History history, Checks checks) {
+        for (Event<MemberWorkload.BadPackets> bad : history.events(MemberWorkload.BadPackets.class))
+            checks.require(
+                    bad.fact().reasons().stream().noneMatch(MALFORMED::contains),
+                    bad.at(),
+                    bad.instance().name(),
+                    () -> bad.instance() + " has rejected packets as "
+                            + bad.fact().reasons());
     }
 
     private static void noGrowth(History history, Checks checks) {

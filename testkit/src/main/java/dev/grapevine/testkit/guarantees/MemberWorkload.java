@@ -1,5 +1,6 @@
 package dev.grapevine.testkit.guarantees;
 
+import dev.grapevine.Metric;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -67,6 +68,9 @@ final class MemberWorkload implements Workload {
 
     record FinalHealth(List<Reason> reasons, long failedMembers) {}
 
+    /** For which reasons the process has rejected packets, as the tags of {@link Metric#PACKETS_BAD} name them. */
+    record BadPackets(List<String> reasons) {}
+
     private final Set<Instance> joined = new HashSet<>();
     private final Map<Instance, Long> generations = new HashMap<>();
     private final Map<Instance, List<NodeHealth.Kind>> alarms = new HashMap<>();
@@ -111,6 +115,10 @@ final class MemberWorkload implements Workload {
 
     @Override
     public void finish(Instance instance) {
+        instance.record(new BadPackets(instance.node().meters().read(Metric.PACKETS_BAD::equals).stream()
+                .filter(sample -> sample.value() > 0)
+                .map(sample -> sample.tags().getLast())
+                .toList()));
         instance.record(new FinalHealth(
                 instance.node().health().reasons().stream()
                         .map(reason -> new Reason(reason.kind(), reason.affected(), reason.message()))
