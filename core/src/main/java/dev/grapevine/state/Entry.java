@@ -327,7 +327,7 @@ public final class Entry implements Recordable {
     /**
      * Returns the entry's 48-bit id for set reconciliation. It covers the key, the values and the version vector, so
      * any change alters it. The hash is unkeyed, because members are trusted not to search for collisions. A collision
-     * would hide a difference until the entry changes.
+     * between two stores would hide a difference until the entry changes. Within one, the later entry gets another id.
      */
     long id(StateKey key) {
         return id(key.hash());

@@ -56,6 +56,7 @@ public final class StateStore {
     private final TreeSet<StateKey> deletesToRepeat =
             new TreeSet<>(); // keys whose version vector lacks the write that replaced a value
 
+    private final Map<Long, Long> movedIds = new TreeMap<>(); // by row id; see addId
     private final int maxUnindexed; // so many entries can be indexed within one pass of the event loop
     private final Entry.Seen completed = this::isCompleted;
     private boolean hasIds;
@@ -497,15 +498,24 @@ public final class StateStore {
         if (hasIds) return;
         hasIds = true;
         visible.table.forEach(namespace -> true, (key, entry) -> {
-            if (!visible.isInherited(key)) ids.put(entry.id(key), visible.table.reserve(key));
+            if (!visible.isInherited(key)) addId(entry.id(key), visible.table.reserve(key));
         });
     }
 
     private void replaceId(long rowId, StateKey key, Entry before, Entry after) {
         if (!hasIds) return;
         long keyHash = key.hash();
-        if (!before.isAbsent()) ids.remove(before.id(keyHash));
-        if (!after.isAbsent()) ids.put(after.id(keyHash), rowId);
+        Long moved = movedIds.isEmpty() ? null : movedIds.remove(rowId);
+        if (!before.isAbsent()) ids.remove(moved == null ? before.id(keyHash) : moved);
+        if (!after.isAbsent()) addId(after.id(keyHash), rowId);
+    }
+
+    /** An entry whose id is taken gets the next free one. If it displaced the other, no reconciliation would send that. */
+    private void addId(long id, long rowId) {
+        long free = id;
+        while (ids.get(free) != IdMap.NONE) free = free + 1 & IdMap.MAX_ID;
+        ids.put(free, rowId);
+        if (free != id) movedIds.put(rowId, free);
     }
 
     // ---- garbage collection ----

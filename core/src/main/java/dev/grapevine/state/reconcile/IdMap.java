@@ -13,6 +13,9 @@ public final class IdMap {
     /** Stands for no value. */
     public static final long NONE = -1;
 
+    /** The largest id. */
+    public static final long MAX_ID = (1L << 48) - 1;
+
     private static final long[] EMPTY = new long[2]; // shared and never written, since it is rebuilt first
 
     private final long hashSecret;
