@@ -60,7 +60,7 @@ public final class Reconciler {
         SYMBOLS,
         /** A list of the peer's ids. */
         LISTING,
-        /** None, since this node has very few ids: it should list them to the peer and request all others. */
+        /** None, since this node has very few ids, or too many differ: it should list its ids and request all others. */
         FEW,
         /** None: the peer did not respond, or was busy. */
         NONE
@@ -216,7 +216,10 @@ public final class Reconciler {
         if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.remoteOnly(), decoder.localOnly());
         int batchSize =
                 localEncoder == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
-        if (decoder.isCorrupt() || received + batchSize > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
+        if (decoder.isCorrupt()) return end(exchange, Method.NONE, NONE, NONE);
+        // Another exchange would fail too. A peer would have asked for a short list by itself, so then it is at fault.
+        boolean isShort = exchange.summary.size() <= ReconcileMessage.MAX_IDS;
+        if (received + batchSize > MAX_SYMBOLS) return end(exchange, isShort ? Method.NONE : Method.FEW, NONE, NONE);
         if (localEncoder != null || received + batchSize <= SetSummary.CACHED_SYMBOLS)
             return request(exchange, new Want(exchange.number, received, batchSize), nowNanos);
         exchange.decoder = new RatelessDecoder(); // the difference is larger than estimated: restart

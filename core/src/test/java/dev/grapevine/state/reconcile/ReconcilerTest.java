@@ -90,6 +90,18 @@ class ReconcilerTest {
         assertThat(result.roundTrips()).isLessThanOrEqualTo(12);
     }
 
+    /** A node returns after 600,000 keys were overwritten, or a newcomer to a large state has lost its first source. */
+    @ParameterizedTest(name = "{0} common, {1} local only, {2} remote only")
+    @CsvSource({"0, 600000, 600000", "10000, 0, 1200000"})
+    @Tag("slow")
+    void moreDifferencesThanTheSymbolsCanDecodeAreListed(int common, int localOnly, int remoteOnly) {
+        SplittableRandom random = new SplittableRandom(1);
+        ReconcilerPair pair = pair(IdSets.differing(common, localOnly, remoteOnly, random), 0, random);
+        assertThat(pair.exchange().method()).isEqualTo(Method.FEW);
+        assertThat(pair.transferred).isEqualTo(localOnly + remoteOnly);
+        assertThat(pair.sets.get(0).digest()).isEqualTo(pair.sets.get(1).digest());
+    }
+
     /**
      * An id reported as initiator-only may be treated as deleted by the responder, so a false report would lose the
      * entry.
