@@ -98,7 +98,8 @@ final class TopicSequences {
     private boolean attribute(String topic, Last last, long missingUpTo) {
         long missing = missingUpTo - last.sequence;
         if (skipped != 0 && last.number < skippedUpTo) {
-            skipped -= missing;
+            // If it counted lost messages too, none would seem to be left, and other topics would account for the loss.
+            if (lost == 0) skipped -= missing;
             return false;
         }
         if (missing > lost) return false;

@@ -26,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -989,6 +990,45 @@ class TopicNetTest {
         for (int i = 0; i < TopicContext.LOSS_CONFIRMATIONS; i++) receiveOld(ahead, 70_000);
 
         assertThat(lost(2)).containsExactly("1.." + ahead);
+    }
+
+    /**
+     * A publisher sends a tick on 200 topics, so many that members do not read the headers. A member then misses one. The jump
+     * in each topic's numbers covers both ticks, so no topic may account for the loss in place of another.
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 200})
+    void aLossAfterABatchWithHundredsOfTopicsIsReportedOnEachTopicThatItConcerns(int lostTopics) {
+        start(3);
+        publishOnTopics(200, topic -> 1);
+        net.run(SECOND);
+        net.partition(0, 0, 1);
+        publishOnTopics(lostTopics, topic -> 2);
+        net.run(90 * SECOND);
+        net.heal();
+        publishOnTopics(200, topic -> topic < lostTopics ? 3 : 2);
+        net.run(60 * SECOND);
+
+        assertThat(delivered(2)).hasSize(400);
+        assertThat(IntStream.range(0, lostTopics).filter(i -> !isToldOfLoss(2, "sensor-" + i)))
+                .as("topics with a silent loss")
+                .isEmpty();
+        assertThat(lost(2)).isSubsetOf("2..2");
+    }
+
+    private void publishOnTopics(int topics, IntUnaryOperator sequence) {
+        List<Run> runs = IntStream.range(0, topics)
+                .mapToObj(i -> new Run("sensor-" + i, sequence.applyAsInt(i), Messages.of(new byte[5])))
+                .toList();
+        net.submit(0, new TopicCommand.Publish(Guarantee.RELIABLE, MINUTE_MILLIS, runs, true));
+    }
+
+    private boolean isToldOfLoss(int node, String topic) {
+        return net.events().stream()
+                .filter(published -> published.node() == node)
+                .map(ProtocolNet.Published::event)
+                .anyMatch(event -> event instanceof Lost lost && lost.topic().equals(topic)
+                        || event instanceof TopicEvent.LostOnUnknownTopics unknown && unknown.mayConcern(topic));
     }
 
     private void receiveOld(int number, int ageMillis) {
