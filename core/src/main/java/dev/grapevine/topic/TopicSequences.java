@@ -140,6 +140,8 @@ final class TopicSequences {
                             topic.getValue().accountedAfter <= lostAfter && topic.getValue().number >= lostUpTo)
                     .map(Map.Entry::getKey)
                     .toList();
+            // A publisher with so many topics may number an idle one from 1 again, which leaves no jump.
+            if (lostTopics == TopicSummary.ALL) accounted = List.of();
             context.lost += lost;
             context.publish(
                     new TopicEvent.LostOnUnknownTopics(publisher, lost, lostPublishedNanos, lostTopics, accounted));

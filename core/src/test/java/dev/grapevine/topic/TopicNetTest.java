@@ -1031,6 +1031,33 @@ class TopicNetTest {
                         || event instanceof TopicEvent.LostOnUnknownTopics unknown && unknown.mayConcern(topic));
     }
 
+    /**
+     * A node with thousands of topics numbers an idle one from 1 again. The member that misses that message then sees the
+     * numbers 1 and 2, which do not show that the loss was on another topic.
+     */
+    @Test
+    void aLossIsReportedOnATopicWhoseNumbersStartedAgain() {
+        start(3);
+        for (int i = 0; i < 1_100; i++) publishNumbered("user-" + i, 1);
+        net.run(180 * SECOND);
+        net.partition(0, 0, 1);
+        publishNumbered("user-1099", 1);
+        net.run(90 * SECOND);
+        net.heal();
+        publishNumbered("user-1099", 2);
+        net.run(90 * SECOND);
+
+        assertThat(delivered(1)).hasSize(1_102);
+        assertThat(delivered(2)).hasSize(1_101);
+        assertThat(isToldOfLoss(2, "user-1099")).isTrue();
+    }
+
+    private void publishNumbered(String topic, long sequence) {
+        List<Run> runs = List.of(new Run(topic, sequence, Messages.of(new byte[5])));
+        net.submit(0, new TopicCommand.Publish(Guarantee.RELIABLE, MINUTE_MILLIS, runs, true));
+        net.run(MS);
+    }
+
     private void receiveOld(int number, int ageMillis) {
         receiveOld(Guarantee.FIFO, number, ageMillis);
     }
