@@ -291,9 +291,12 @@ final class MessageStore {
         // predates the join, since members out of reach may still retain it.
         Position gapEnd = log.gapEnd();
         if (log.isReliable() && log.contiguousUpTo() == 0 && gapEnd != null && gapEnd.number() < context.maxAhead) {
-            if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
+            if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS) {
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
-            else reportLostUpTo(log, gapEnd, List.of(), context.nowNanos);
+            } else {
+                log.onEvicted(context.nowNanos, 0); // or a member that asks for it would take it for ancient
+                reportLostUpTo(log, gapEnd, List.of(), context.nowNanos);
+            }
         }
         // The expiry of a batch ends the wait for those before it, also if it was evicted for memory.
         if (log.isReliable() && log.retained.isEmpty() && log.gapEnd() != null) {

@@ -944,6 +944,26 @@ class TopicNetTest {
         assertThat(lost(2)).containsExactly("1..1");
     }
 
+    /**
+     * A publisher's first batch reaches nobody before it is cut off, and its second only two members, which give the first up.
+     * The third member hears of both from them, and must not take the first for one from before its own time.
+     */
+    @Test
+    void aFirstBatchThatOthersHaveStoppedWaitingForIsALossForAMemberThatReturns() {
+        start(3);
+        net.partition(0, 1, 0);
+        PublisherId publisher = new PublisherId("away", 1, Guarantee.RELIABLE, 60 * MINUTE_MILLIS);
+        var second = new TopicMessage.Payload(publisher.key(), publisher, 0, 0, true, Batches.single(2, new byte[3]));
+        net.inject(2, new Input.Received<>(net.address(0), second));
+        net.run(60 * SECOND);
+        assertThat(lost(2)).containsExactly("1..1");
+        net.heal();
+        net.run(120 * SECOND);
+
+        assertThat(delivered(1)).hasSize(1);
+        assertThat(lost(1)).containsExactly("1..1");
+    }
+
     /** The member that leaves may be the only one that has such a batch, and must report that. */
     @Test
     void aBatchThatWasGivenUpIsNeitherConfirmedToALeavingMemberNorHandedOn() {
