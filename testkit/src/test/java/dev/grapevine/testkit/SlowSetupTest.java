@@ -57,6 +57,23 @@ class SlowSetupTest {
                 .anyMatch(reason -> reason.message().contains("MemberChanged may have missed events"));
     }
 
+    /** The setup callback loads state before it subscribes, and meanwhile a retained message arrives that is not kept. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aSubscriberThatIsAddedAfterMoreEventsThanAreKeptIsToldOfALoss(SimulatedCluster cluster) {
+        List<Object> messagesAndLosses = new ArrayList<>();
+        restart(cluster, node -> {
+            LwwMap<String> map = node.state().lwwMap("m", Codec.STRING);
+            for (int i = 0; i < 16_384; i++) map.put("k" + i, "").join();
+            cluster.node(0).topic("t", Codec.STRING).publish("retained").join();
+            cluster.runFor(ofSeconds(5));
+            node.topic("t", Codec.STRING).onMessage(messagesAndLosses::add);
+            node.topic("t", Codec.STRING).onLost(messagesAndLosses::add);
+        });
+        cluster.runFor(ofSeconds(90));
+
+        assertThat(messagesAndLosses).isNotEmpty();
+    }
+
     /** Nobody probes a node that has left, but it contacts the peers in its data directory at once. */
     @GrapevineTest(nodes = 3, seeds = 3)
     void aRequestAlsoWaitsAfterAGracefulRestart(SimulatedCluster cluster) {

@@ -121,6 +121,9 @@ public final class ListenerRegistry implements NodeHealth.Check {
         synchronized (this) {
             byTopic.computeIfAbsent(topic, absent -> new ArrayList<>(1)).add(subscriber);
             for (Event event : List.copyOf(startupEvents)) if (concerns(event, topic)) offer(subscriber, event);
+            // The events that came after those were not kept, and may have been messages of this topic.
+            if (startupEvents.size() == MAX_STARTUP_EVENTS)
+                offer(byTopic.getOrDefault(topic, List.of()), new TopicEvent.Missed(0));
             if (driver != null) subscriber.queue().open(driver.listenerExecutor());
         }
 
