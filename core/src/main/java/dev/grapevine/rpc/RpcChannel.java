@@ -268,6 +268,9 @@ final class RpcChannel {
      */
     void onSendFailed(boolean retry, long nowNanos) {
         busyUntilNanos = 0;
+        // The last ack may be lost, and the peer has no timeout for it. With best effort, this cannot fail again.
+        if (isPeerReliable) ackDueNanos = nowNanos;
+        isPeerReliable = false;
         if (!isReliable || unsent.isEmpty() && unacked.isEmpty()) return;
         retransmitReliably();
         long backoffNanos = Backoff.delay(MIN_BACKOFF_NANOS, failures++, MAX_BACKOFF_NANOS);

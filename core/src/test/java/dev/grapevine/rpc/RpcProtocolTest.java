@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -77,6 +78,32 @@ class RpcProtocolTest {
         net.run(3 * SECOND);
         assertThat(reply.isDone()).isTrue();
         assertThat(describe(reply)).startsWith("OK x");
+    }
+
+    /** The caller's connection breaks with the ack of a large response on it. The next response waits for that ack. */
+    @Test
+    void anAckThatIsLostWithItsConnectionIsRepeated() {
+        net.observe(new ProtocolNet.Observer<>() {
+            @Override
+            public void published(int node, Event event) {
+                if (event instanceof RequestReceived request)
+                    net.submit(node, new RpcCommand.Respond(request, RpcStatus.OK, new byte[600_000]));
+            }
+        });
+        net.add(2);
+        net.run(SECOND);
+        AtomicBoolean hasBroken = new AtomicBoolean();
+        net.intercept(arrival -> {
+            boolean isAck = arrival.from() == 0 && arrival.message().get().sequence() == 0;
+            if (isAck && arrival.isReliable() && !hasBroken.getAndSet(true)) net.breakStream(0, 1);
+            arrival.deliver().run();
+        });
+        net.submit(0, request(1, "first"));
+        var second = net.submit(0, request(1, "second"));
+        net.run(6 * SECOND);
+
+        assertThat(hasBroken).isTrue();
+        assertThat(((RpcProtocol.Result) second.result()).status()).isEqualTo(RpcStatus.OK);
     }
 
     @Test
