@@ -56,12 +56,14 @@ public final class Acquisition {
     long expectedNanos = LockClient.EXPECTED_HOLD_NANOS; // a hold that is longer and wanted is stuck
     String holder = ""; // the one that it waits for
     Runnable onTimeout = () -> {};
+    Register reservation; // the last that this hold has written
 
     Acquisition(String lock, Mode mode, Listener listener) {
         this.lock = lock;
         this.mode = mode;
         this.listener = listener;
         slot = Group.slotOf(lock);
+        reservation = Register.absent(lock);
     }
 
     /** Keeps the hold from ever counting as stuck. */

@@ -120,15 +120,19 @@ public final class Registers {
                     RejectionReason.OVERLOADED,
                     "the group has " + group.limits.get(Limit.RESERVATIONS)
                             + " reservations, or a member does not respond"));
-        else
+        else {
+            // The hold's last reservation ends here first, and this one must still win where it has not.
+            Register last = lock.reservation.isNewerThan(before) ? lock.reservation : before;
+            lock.reservation = last.next(lock, group.self, new byte[0], Math.max(nanos, before.timeToLiveNanos()));
             write(
-                    before.next(lock, group.self, new byte[0], Math.max(nanos, before.timeToLiveNanos())),
+                    lock.reservation,
                     timeoutNanos,
                     () -> {
                         if (lock.session == group.view.session()) onDone.run();
                         else onFailure.accept(notHeld);
                     },
                     onFailure);
+        }
     }
 
     void write(Register register, long timeoutNanos, Runnable onDone, Consumer<Failure> onFailure) {

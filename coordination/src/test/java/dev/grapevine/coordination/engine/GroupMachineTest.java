@@ -238,6 +238,24 @@ class GroupMachineTest {
             return results;
         }
 
+        /** Returns the grant, once there is one. */
+        List<Acquisition> acquire(String client) {
+            List<Acquisition> granted = new ArrayList<>();
+            GroupMachine machine = machines.get(client);
+            machine.locks().acquire("door", Acquisition.Mode.WAIT, Long.MAX_VALUE, new Acquisition.Listener() {
+                @Override
+                public void onGranted(Acquisition acquisition) {
+                    granted.add(acquisition);
+                }
+
+                @Override
+                public void onFailure(Failure failure) {}
+            });
+            machine.end();
+            deliver(1_000);
+            return granted;
+        }
+
         void deliver(int messages) {
             for (Call call; messages-- > 0 && (call = calls.poll()) != null; ) {
                 Frame response = machines.get(call.to).onRequest(call.from, call.request);
@@ -282,6 +300,31 @@ class GroupMachineTest {
 
         assertThat(lost).containsExactly(ChargeResult.UNDECIDED);
         assertThat(trio.take("a")).containsExactly(new ChargeResult(0, 0));
+    }
+
+    /** Each member counts from when a reservation arrived, so it ends first on the holder, which renews it just then. */
+    @Test
+    void aReservationThatIsRenewedAsItEndsHoldsOnTheOwnerToo() {
+        Trio trio = new Trio();
+        trio.enter(1, "a");
+        GroupMachine holder = trio.machines.get("b");
+        Acquisition hold = trio.acquire("b").getFirst();
+        List<String> confirmed = new ArrayList<>();
+        holder.registers().reserve(hold, 60 * SECOND, SECOND, () -> confirmed.add("first"), failure -> {});
+        holder.end();
+        trio.advanceTo(SECOND / 100);
+        trio.deliver(1_000);
+        trio.advanceTo(60 * SECOND);
+        holder.registers().reserve(hold, 60 * SECOND, SECOND, () -> confirmed.add("second"), failure -> {});
+        holder.end();
+        trio.deliver(1_000);
+
+        trio.advanceTo(70 * SECOND);
+        holder.locks().release(hold);
+        holder.end();
+
+        assertThat(confirmed).containsExactly("first", "second");
+        assertThat(trio.acquire("c")).isEmpty();
     }
 
     @Test
