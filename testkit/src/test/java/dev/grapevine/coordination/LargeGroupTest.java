@@ -137,6 +137,25 @@ class LargeGroupTest {
         }
     }
 
+    /** The reservation takes the hops of the tree, and the release goes straight to the owner. */
+    @GrapevineTest(nodes = 20, seeds = 1)
+    @Tag("slow")
+    void aReleaseDoesNotOvertakeTheReservationBeforeIt(SimulatedCluster cluster) {
+        Groups.start(cluster);
+        for (int i = 0; i < 10; i++) {
+            Lease lease = group(cluster, 7).lock("l" + i).acquire(ofSeconds(1)).join();
+            var next = group(cluster, 8).lock("l" + i).acquire(ofSeconds(30));
+            cluster.runFor(ofMillis(50));
+
+            var reserved = lease.reserve(ofSeconds(60));
+            lease.close();
+
+            reserved.join();
+            cluster.runFor(ofMillis(50));
+            assertThat(next).as("the next hold of l" + i).isNotDone();
+        }
+    }
+
     private static BitSet range(int from, int to) {
         BitSet members = new BitSet();
         members.set(from, to);

@@ -124,6 +124,8 @@ public final class Registers {
             // The hold's last reservation ends here first, and this one must still win where it has not.
             Register last = lock.reservation.isNewerThan(before) ? lock.reservation : before;
             lock.reservation = last.next(lock, group.self, new byte[0], Math.max(nanos, before.timeToLiveNanos()));
+            // On the way that a release takes, which would otherwise overtake a write along the tree.
+            group.send(group.owner(lock.slot), new GroupMessage.Copy(lock.reservation));
             write(
                     lock.reservation,
                     timeoutNanos,
