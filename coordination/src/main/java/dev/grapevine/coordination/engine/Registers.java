@@ -20,7 +20,6 @@ import java.util.stream.Stream;
  * all members have changed in between. A new voter gets all registers from the other voters.
  */
 public final class Registers {
-    private static final int MAX_REGISTERS = Group.MAX_REQUESTS;
     // A key's first owners get a copy if they are new, so that it outlasts a rollout.
     private static final int PREFERENCE_LIST_SIZE = 3;
 
@@ -151,9 +150,9 @@ public final class Registers {
         group.after(timeoutNanos, round);
     }
 
+    /** Has no limit, since a write is confirmed, and the next holder relies on it. */
     void merge(Register register) {
-        if (register.isNewerThan(get(register.key()))
-                && (stored.size() < MAX_REGISTERS || stored.containsKey(register.key())))
+        if (register.isNewerThan(get(register.key())))
             stored.put(register.key(), new Stored(register, group.nowNanos + register.timeToLiveNanos()));
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.coordination.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.coordination.engine.ArbiterJobStore.Result;
 import dev.grapevine.core.Limit;
 import dev.grapevine.core.Limits;
 import dev.grapevine.protocol.MemberTree;
@@ -15,10 +16,13 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -199,6 +203,10 @@ class GroupMachineTest {
         private GroupView view = GroupView.NONE;
 
         Trio() {
+            this(Surroundings::new);
+        }
+
+        Trio(Supplier<JobStore> stores) {
             for (String name : NAMES) {
                 Surroundings surroundings = new Surroundings() {
                     @Override
@@ -206,7 +214,7 @@ class GroupMachineTest {
                         calls.add(new Call(name, member, request));
                     }
                 };
-                machines.put(name, new GroupMachine(name, 1 << 20, Limits.DEFAULT, 0, surroundings, surroundings));
+                machines.put(name, new GroupMachine(name, 1 << 20, Limits.DEFAULT, 0, stores.get(), surroundings));
             }
         }
 
@@ -224,7 +232,7 @@ class GroupMachineTest {
 
         void advanceTo(long nowNanos) {
             for (GroupMachine machine : machines.values()) {
-                machine.begin(view, nowNanos, 0);
+                machine.begin(view, nowNanos, nowNanos / 1_000_000);
                 machine.end();
             }
         }
@@ -325,6 +333,78 @@ class GroupMachineTest {
 
         assertThat(confirmed).containsExactly("first", "second");
         assertThat(trio.acquire("c")).isEmpty();
+    }
+
+    /** An arbiter that answers when it is told to. */
+    private static final class Arbiter implements ArbiterJobStore.Calls {
+        final ArrayDeque<Runnable> calls = new ArrayDeque<>();
+        private final Map<String, String> records = new TreeMap<>();
+
+        @Override
+        public void read(String key, Consumer<Result> onResult) {
+            calls.add(() -> onResult.accept(new Result.Value(records.get(key))));
+        }
+
+        @Override
+        public void compareAndSet(String key, @Nullable String expected, String value, Consumer<Result> onResult) {
+            calls.add(() -> {
+                boolean matches = Objects.equals(records.get(key), expected);
+                if (matches) records.put(key, value);
+                onResult.accept(matches ? new Result.Value(value) : new Result.Refused());
+            });
+        }
+    }
+
+    /** Notes the scheduled times of the runs, and ends each as a success. */
+    private record Runs(List<Long> started, ArrayDeque<Runnable> later, List<JobMachine> jobs)
+            implements JobMachine.Listener {
+        @Override
+        public void onStart(JobRecord.Attempt attempt, Acquisition lock, byte[] triggerHeaders) {
+            started.add(attempt.of().scheduled());
+            later.add(() -> jobs.forEach(job -> job.onTaskEnded(attempt.token(), JobRecord.Outcome.SUCCEEDED, "")));
+        }
+
+        @Override
+        public void onCancel() {}
+
+        @Override
+        public void onAbandoned() {}
+
+        @Override
+        public void onOutcome(JobRecord.Attempt attempt, long durationNanos) {}
+    }
+
+    /** A service that names jobs after what they work on leaves records behind, which the members keep for 30 days. */
+    @Test
+    void anOccurrenceStartsOnceHoweverManyJobsHaveLeftTheirRecords() {
+        Arbiter arbiter = new Arbiter();
+        Trio trio = new Trio(() -> new ArbiterJobStore(arbiter));
+        trio.enter(1, "a");
+        Runs runs = new Runs(new ArrayList<>(), arbiter.calls, new ArrayList<>());
+        JobPolicy policy = new JobPolicy(
+                "every 5s",
+                time -> (Math.floorDiv(time, 5_000) + 1) * 5_000,
+                JobPolicy.Misfire.RUN_ONCE,
+                60_000,
+                0,
+                0,
+                Long.MAX_VALUE);
+        for (GroupMachine machine : trio.machines.values()) {
+            for (int i = 0; i < 70_000; i++)
+                machine.registers().merge(new Register("r/" + i, 1, 1, "a", new byte[0], JobRecord.RETENTION_NANOS));
+            runs.jobs.add(machine.jobs().add("j", policy, runs));
+        }
+
+        for (int second = 1; second <= 6; second++) {
+            trio.advanceTo(second * SECOND);
+            while (!arbiter.calls.isEmpty() || !trio.calls.isEmpty()) {
+                if (arbiter.calls.poll() instanceof Runnable call) call.run();
+                trio.machines.values().forEach(GroupMachine::end);
+                trio.deliver(1_000);
+            }
+        }
+
+        assertThat(runs.started).containsExactly(5_000L);
     }
 
     @Test
