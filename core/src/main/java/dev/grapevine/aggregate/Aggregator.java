@@ -51,7 +51,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     // Offers are sent up to 12 times, 150 ms apart: at 20 % loss one in 30,000 fails.
     private static final long RETRY_NANOS = 150_000_000L;
     private static final int MAX_ATTEMPTS = 12;
-    private static final int MAX_CACHED_REPLIES = 1024; // recent flows kept per aggregate, for retried offers
+    // Recent flows kept per aggregate, for retried offers. A node gets about four offers while one is retried.
+    private static final int MAX_CACHED_REPLIES = 256;
     private static final int MAX_PENDING_OFFERS = 8;
     private static final long FIRST_EPOCH = 1;
     private static final int EARLY_DIVISOR = 3; // a first value still counts in the first third of an epoch

@@ -19,7 +19,7 @@ import java.util.TreeMap;
  */
 public record Histogram(int[] keys, double[] weights) {
     static final Histogram EMPTY = new Histogram(new int[0], new double[0]);
-    static final int MAX_BUCKETS = 96;
+    static final int MAX_BUCKETS = 512; // each is 4 % wide, so they span more than eight powers of ten
 
     static final double ACCURACY = 0.02;
     private static final double GAMMA = (1 + ACCURACY) / (1 - ACCURACY);

@@ -47,7 +47,8 @@ public record AggregateResult(
         }
 
         /**
-         * Returns the q-quantile, with a relative error of at most 2 %.
+         * Returns the q-quantile, with a relative error of at most 2 %. Only if more than 512 nodes have values that span
+         * more than eight powers of ten, counting each sign separately, can the lowest quantiles be too high.
          *
          * @param q {@code 0..1}: 0.5 for the median
          * @return NaN if there are no values

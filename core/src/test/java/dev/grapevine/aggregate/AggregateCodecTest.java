@@ -2,7 +2,9 @@ package dev.grapevine.aggregate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.grapevine.core.AggregateResult;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
@@ -33,17 +35,44 @@ class AggregateCodecTest {
     void messagesAreReadAsWrittenAndNoPrefixIsValid() {
         AggregateMessage offer = offer(new SplittableRandom(1));
         byte[] bytes = bytes(offer);
-        assertThat(bytes.length).isLessThan(800); // fits a datagram even with all buckets in use
+        assertThat(bytes.length).isLessThan(800); // 200 values fit a datagram
         AggregateMessage read = AggregateMessage.decode(ByteBuffer.wrap(bytes));
         assertThat(bytes(read)).isEqualTo(bytes);
         assertThat(read.mass().sum()).isEqualTo(offer.mass().sum());
-        assertThat(read.mass().histogram().keys().length).isEqualTo(Histogram.MAX_BUCKETS);
+        assertThat(read.mass().histogram().keys())
+                .isEqualTo(offer.mass().histogram().keys());
         assertThat(read.sequence()).isEqualTo(300);
         for (int length = 0; length < bytes.length; length++) {
             byte[] prefix = Arrays.copyOf(bytes, length);
             assertThatThrownBy(() -> AggregateMessage.decode(ByteBuffer.wrap(prefix)))
                     .isInstanceOf(MalformedPacketException.class);
         }
+    }
+
+    /** The queues of a thousand nodes hold from one item to a hundred million. */
+    @Test
+    void everyQuantileOfValuesOverEightPowersOfTenIsWithinTwoPercent() {
+        AggregateResult.Distribution values = sent(8);
+        for (int rank = 1; rank <= 1_000; rank++)
+            assertThat(values.quantile(rank / 1e3)).isCloseTo(Math.pow(10, 8 * rank / 1e3), withinPercentage(2.001));
+    }
+
+    @Test
+    void aWiderSpanCostsOnlyTheLowestQuantiles() {
+        AggregateResult.Distribution values = sent(12);
+        assertThat(values.quantile(0.1)).isGreaterThan(2 * Math.pow(10, 1.2));
+        assertThat(values.quantile(0.5)).isCloseTo(1e6, withinPercentage(2.001));
+    }
+
+    /** Returns a thousand values that are spread evenly over so many powers of ten, as another node reads them. */
+    private static AggregateResult.Distribution sent(int powersOfTen) {
+        Mass mass = Mass.NO_VALUE;
+        for (int rank = 1; rank <= 1_000; rank++) mass = mass.plus(Mass.of(Math.pow(10, powersOfTen * rank / 1e3)), 1);
+        byte[] bytes = bytes(new AggregateMessage("queue", 1, false, 1, 1, mass, 1, 1e12));
+        return AggregateMessage.decode(ByteBuffer.wrap(bytes))
+                .mass()
+                .histogram()
+                .toDistribution(1, 1e12);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
