@@ -53,8 +53,7 @@ final class ClusterCaffeineCache extends CaffeineCache {
 
     /** Returns this cache for one call of an annotated method, which may complete on another thread. */
     ClusterCaffeineCache forInvocation(boolean isLoad, Consumer<Runnable> evictions) {
-        long stamp = isLoad ? loadStamp() : cluster.stamp();
-        return new ClusterCaffeineCache(local, cluster, new Invocation(stamp, isLoad, evictions));
+        return new ClusterCaffeineCache(local, cluster, new Invocation(loadStamp(), isLoad, evictions));
     }
 
     ClusterCache<Object, Object> cluster() {
@@ -120,7 +119,7 @@ final class ClusterCaffeineCache extends CaffeineCache {
     @Override
     public void put(Object key, @Nullable Object value) {
         Object stored = toStoreValue(value);
-        long stamp = invocation == null ? cluster.stamp() : invocation.stamp();
+        long stamp = invocation == null ? loadStamp() : invocation.stamp();
 
         if (invocation != null && invocation.isLoad()) cluster.putLoaded(key, stored, stamp);
         else

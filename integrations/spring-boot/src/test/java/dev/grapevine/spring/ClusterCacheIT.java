@@ -322,6 +322,30 @@ class ClusterCacheIT {
         });
     }
 
+    /** What it puts has its own change, but the other columns are as old as its snapshot or its entity. */
+    @Test
+    void aTransactionDoesNotKeepWhatItPutsUnderAKeyThatWasEvictedSinceItBegan() {
+        ApplicationContextRunner withDatabase = application
+                .withPropertyValues("spring.cache.cache-names=prices")
+                .withBean(
+                        PlatformTransactionManager.class,
+                        () -> new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        withDatabase.run(context -> {
+            Prices prices = context.getBean(Prices.class);
+            Cache cache = cache(context, "prices");
+            var transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+            transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+            transaction.executeWithoutResult(slow -> {
+                transaction.executeWithoutResult(
+                        writer -> List.of("apple", "pear").forEach(cache::evict));
+                prices.put("apple", "old");
+                cache.put("pear", "old");
+                prices.put("plum", "new");
+            });
+            assertThat(((CaffeineCache) cache).getNativeCache().asMap()).containsOnlyKeys("plum");
+        });
+    }
+
     @Test
     void aRequestWithOpenInViewDoesNotCacheWhatItReadBeforeAnEviction() {
         WebApplicationContextRunner web = new WebApplicationContextRunner()
