@@ -240,6 +240,9 @@ final class SessionStore {
     interface Watcher {
         void onId(String id, String key);
 
+        /** Is followed by {@link #onEnded} in the end. */
+        void onKey(String key);
+
         /** Not called for the sessions that existed when the watch began. */
         void onCreated(String key);
 
@@ -279,6 +282,7 @@ final class SessionStore {
         if (key == null || name.startsWith(FORMER_ID)) return;
         if (name.startsWith(ID)) watcher.onId(name.substring(ID.length()), key);
         else if (value == null) watcher.onEnded(key);
+        else watcher.onKey(key);
         if (isIdle(key)) watcher.onIdle(key); // a value that arrives after its deadline is never shown
         else if (isOrphan(key)) watcher.onOrphan(key);
     }

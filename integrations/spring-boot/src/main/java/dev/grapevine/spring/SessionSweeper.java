@@ -42,6 +42,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final Map<String, List<String>> ids = new ConcurrentHashMap<>(); // by key, also former ones; never iterated
     private final Set<String> unannounced = ConcurrentHashMap.newKeySet(); // keys; never iterated
+    private final Set<String> unended = ConcurrentHashMap.newKeySet(); // keys, as the listener knows; never iterated
     // A listener that lags hears nothing of a key that came and went, but it does of its id, which lingers.
     private final Map<String, Publisher> heardOnlyById = new ConcurrentSkipListMap<>(); // by key
     private final NavigableSet<String> idle = new ConcurrentSkipListSet<>();
@@ -75,6 +76,11 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
                 List.of(id),
                 (known, added) ->
                         Stream.concat(known.stream(), added.stream()).distinct().toList());
+    }
+
+    @Override
+    public void onKey(String key) {
+        unended.add(key);
     }
 
     @Override
@@ -126,7 +132,9 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
     public void onEnded(String key) {
         unannounced.remove(key);
         List<String> known = ids.get(key);
-        if (!isLeftToListener(key) || known == null) return;
+        boolean isLeft = isLeftToListener(key);
+        unended.remove(key);
+        if (!isLeft || known == null) return;
         List<String> current =
                 known.stream().filter(id -> store.keyOf(id) != null).toList();
         for (String id : current.isEmpty() ? List.of(known.getLast()) : current)
@@ -198,6 +206,7 @@ final class SessionSweeper implements SessionStore.Watcher, AutoCloseable {
                 return;
             }
             for (String id : ids.getOrDefault(key, List.of())) await(store.removeId(id));
+            if (unended.contains(key)) return; // the listener needs the ids for its event, and then reports the key
             heardOnlyById.remove(key);
             ids.remove(key);
         } catch (GrapevineException e) {

@@ -639,6 +639,26 @@ class SessionRepositoryTest {
                             "SessionDeletedEvent " + bob + " bob");
     }
 
+    /** The others have removed all of these sessions by then, so its own sweep need not wait for its listener. */
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void anInstanceThatWasCutOffForLongHearsOfEachLogoutAlthoughItsListenerTakesAMoment(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        List<String> ids = new ArrayList<>();
+        for (int i = 0; i < 30; i++) ids.add(shop.apply(0).logIn("ann"));
+        cluster.runFor(ofSeconds(1));
+        shop.apply(2).events.clear();
+        shop.apply(2).afterEvent = () -> cluster.runFor(ofMillis(200));
+        Fault cut = cluster.partition(2);
+        ids.forEach(shop.apply(0).sessions::deleteById);
+        cluster.runFor(ofMinutes(6));
+
+        heal(cluster, cut);
+        cluster.runFor(ofSeconds(30));
+
+        assertThat(shop.apply(2).events).map(event -> event.split(" ", -1)[1]).containsExactlyInAnyOrderElementsOf(ids);
+        assertNothingIsLeft(cluster);
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void anInstanceThatWasPausedOrCutOffEndsNoSessionThatIsInUse(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
