@@ -66,6 +66,7 @@ final class GrapevineSession implements Session {
     private final Instant loaded = Instant.now();
     private final Map<String, Optional<Object>> decoded = new HashMap<>();
     private final Set<String> changed = new TreeSet<>();
+    private final Set<String> encoded = new TreeSet<>(); // of those, for a save, and not set again since
     private SessionStore.Stored stored;
     private boolean isNew;
     private String id;
@@ -112,15 +113,19 @@ final class GrapevineSession implements Session {
                 throw new IllegalArgumentException("cannot store the session attribute " + name + ": " + e, e);
             }
         }
+        encoded.addAll(changed);
         return new Changes(id, accessedMillis, changedTimeout, attributes);
     }
 
+    /** What another thread of the request has changed during the save is left for the next one. */
     synchronized void onSaved(SessionStore.Stored saved) {
         stored = saved;
         accessedMillis = saved.accessedMillis(); // or the request's next save would set back a later one's time
         isNew = false;
-        changed.clear();
-        changedTimeout = null;
+        changed.removeAll(encoded);
+        encoded.clear();
+        Duration savedTimeout = saved.data().timeout();
+        if (changedTimeout != null && changedTimeout.toMillis() == savedTimeout.toMillis()) changedTimeout = null;
     }
 
     @Override
@@ -168,6 +173,7 @@ final class GrapevineSession implements Session {
     public synchronized void setAttribute(String name, @Nullable Object value) {
         decoded.put(name, Optional.ofNullable(value));
         changed.add(name);
+        encoded.remove(name);
     }
 
     @Override

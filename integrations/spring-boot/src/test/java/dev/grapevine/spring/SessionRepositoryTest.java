@@ -371,6 +371,29 @@ class SessionRepositoryTest {
                 .containsExactlyInAnyOrder("cart", "locale", PRINCIPAL_NAME_INDEX_NAME);
     }
 
+    /** Spring Session's filter saves when the container's thread leaves it, while the handler runs on another. */
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void whatAnAsynchronousHandlerChangesDuringASaveIsWrittenByTheNextOne(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        GrapevineSession request = shop.apply(0).sessions.createSession();
+        request.setAttribute("report", "pending");
+        cluster.after(0, ZERO, () -> shop.apply(0).sessions.save(request));
+        cluster.after(0, ZERO, () -> {
+            assertThat(request.isNew()).as("the save is under way").isTrue();
+            request.setAttribute("report", "done");
+            request.setAttribute("cart", "tea");
+            request.setMaxInactiveInterval(ofMinutes(10));
+        });
+        cluster.runFor(ofSeconds(1));
+
+        shop.apply(0).sessions.save(request);
+
+        GrapevineSession next = shop.apply(1).open(request.getId());
+        assertThat(next.<String>getAttribute("report")).isEqualTo("done");
+        assertThat(next.<String>getAttribute("cart")).isEqualTo("tea");
+        assertThat(next.getMaxInactiveInterval()).isEqualTo(ofMinutes(10));
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void aParallelRequestUndoesNeitherALogoutNorANewId(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
