@@ -171,7 +171,12 @@ final class PublishQueue {
 
     private void publishNow(LocalLog local, List<Long> commands, List<Run> runs) {
         PublisherLog log = local.log;
-        Batch batch = Batch.after(log.contiguous(), Runs.of(runs));
+        Position start = log.contiguous();
+        // A full summary tells the members that numbers without a jump no longer rule out a loss.
+        for (Run run : runs)
+            if (log.sequences.mayStartAgain(run, start.topics()))
+                start = new Position(start.number(), start.sequence(), start.offset(), TopicSummary.ALL);
+        Batch batch = Batch.after(start, Runs.of(runs));
         Address self = context.node().self().address();
         tree.precomputeTree(log);
         store.retain(log, new PublisherLog.Retained(batch, 0, self, true, context.nowNanos, context.nowNanos));

@@ -51,6 +51,13 @@ final class TopicSequences {
         return topics.containsKey(topic);
     }
 
+    /** Returns whether this run may start the numbers of a topic again that the log, with this summary, has had before. */
+    boolean mayStartAgain(Run run, long summary) {
+        return run.firstSequence() == 1
+                && (contains(run.topic()) || !hasAllTopics || skipped != 0)
+                && TopicSummary.mayContain(summary, TopicFilter.bucket(run.topic()));
+    }
+
     long next(String topic) {
         assignsNumbers = true;
         Last last = topics.get(topic);
@@ -140,8 +147,8 @@ final class TopicSequences {
                             topic.getValue().accountedAfter <= lostAfter && topic.getValue().number >= lostUpTo)
                     .map(Map.Entry::getKey)
                     .toList();
-            // A publisher with so many topics may number an idle one from 1 again, which leaves no jump.
-            if (lostTopics == TopicSummary.ALL) accounted = List.of();
+            // The publisher may have numbered a topic from 1 again, in the gap or after it, which leaves no jump.
+            if (log == null || log.contiguous().topics() == TopicSummary.ALL) accounted = List.of();
             context.lost += lost;
             context.publish(
                     new TopicEvent.LostOnUnknownTopics(publisher, lost, lostPublishedNanos, lostTopics, accounted));

@@ -1072,6 +1072,28 @@ class TopicNetTest {
         assertThat(isToldOfLoss(2, "user-1099")).isTrue();
     }
 
+    /**
+     * Likewise if the publisher's many topics have other options, so that this log has only one. The member may also have
+     * missed the topic's very first message, and then get another one with the number 1.
+     */
+    @ParameterizedTest
+    @CsvSource({"1, 2", "0, 1"})
+    void aLossIsReportedOnTheOnlyTopicOfALogWhoseNumbersStartedAgain(int before, int after) {
+        start(3);
+        if (before > 0) publishNumbered("alerts", before);
+        net.run(180 * SECOND);
+        net.partition(0, 0, 1);
+        publishNumbered("alerts", 1);
+        net.run(180 * SECOND);
+        net.heal();
+        publishNumbered("alerts", after);
+        net.run(90 * SECOND);
+
+        assertThat(delivered(1)).hasSize(before + 2);
+        assertThat(delivered(2)).hasSize(before + 1);
+        assertThat(isToldOfLoss(2, "alerts")).isTrue();
+    }
+
     private void publishNumbered(String topic, long sequence) {
         List<Run> runs = List.of(new Run(topic, sequence, Messages.of(new byte[5])));
         net.submit(0, new TopicCommand.Publish(Guarantee.RELIABLE, MINUTE_MILLIS, runs, true));
