@@ -1,5 +1,6 @@
 package dev.grapevine.protocol;
 
+import dev.grapevine.core.Address;
 import java.util.List;
 import java.util.function.LongPredicate;
 
@@ -17,7 +18,7 @@ public interface Drainable {
     List<SequenceRange> rangesToDrain(LongPredicate adopted);
 
     /** Notes that a leaving member hands over this range. A protocol that keeps only part of it must get the rest. */
-    default void adopt(SequenceRange range) {}
+    default void adopt(SequenceRange range, Address leaver) {}
 
     /**
      * Returns the end of the longest prefix of another node's range that this node has received, including large

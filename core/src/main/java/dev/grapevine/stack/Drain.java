@@ -134,7 +134,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
                 if (request instanceof Start) leaveDeadlineNanos = deadlineNanos;
             }
             case Input.Received(Address from, DrainMessage message) -> {
-                if (message.kind() == Kind.REQUEST) send(from, respond(message, now), effects);
+                if (message.kind() == Kind.REQUEST) send(from, respond(message, from, now), effects);
                 else onResponse(from, message);
             }
             case Input.MembershipChanged(MemberChanged(var kind, Member member, Member before, var evidence)) -> {
@@ -161,7 +161,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
 
     // ---- a polled member
 
-    private DrainMessage respond(DrainMessage request, long now) {
+    private DrainMessage respond(DrainMessage request, Address leaver, long now) {
         adoptedUntilNanos.values().removeIf(until -> until <= now);
         List<Item> held = new ArrayList<>();
         for (Item item : request.items()) {
@@ -170,7 +170,7 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
             adoptedUntilNanos.merge(sourceOf(item), now + item.adoptMillis() * 1_000_000L, Math::max);
             if (adoptedUntilNanos.size() > MAX_ADOPTED) adoptedUntilNanos.pollFirstEntry();
             SequenceRange range = item.range();
-            protocol.adopt(range);
+            protocol.adopt(range, leaver);
             long upTo = Math.min(protocol.heldUpTo(range), range.last());
             if (upTo >= range.first())
                 held.add(new Item(item.protocol(), new SequenceRange(range.source(), range.first(), upTo), 0));

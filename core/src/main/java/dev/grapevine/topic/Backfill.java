@@ -79,7 +79,7 @@ record Backfill(TopicContext context) {
         for (Request request : log.incomplete.values()) {
             if (requests == MAX_REQUESTS || bytes >= MAX_REQUESTED_BYTES) break;
             Batch data = request.batch.data;
-            boolean lacks = data.runs().lacks(log.isAdopted ? TopicFilter.ALL : context.subscribed);
+            boolean lacks = data.runs().lacks(log.adoptedFrom != null ? TopicFilter.ALL : context.subscribed);
             if (lacks && (context.nowNanos < request.dueNanos || askNext(log, request, bytes + data.weight()))) {
                 requests++;
                 bytes += data.weight();
@@ -131,6 +131,7 @@ record Backfill(TopicContext context) {
         if (batch.pushed && context.neighbors.contains(batch.from)) sources.add(batch.from);
         Address publisher = publisher(log, batch);
         if (publisher != null) sources.add(publisher);
+        if (log.adoptedFrom != null) sources.add(log.adoptedFrom);
         sources.addAll(context.neighbors);
         sources.addAll(context.node().samplePeers(RANDOM_SOURCES));
         return sources;

@@ -99,8 +99,11 @@ final class PublisherLog {
     final PublisherId publisher;
     final long key;
     boolean local; // published by this process
-    boolean isAdopted; // from a member that leaves, so this node needs all its topics
     boolean isFiltered; // a parent may omit topics
+
+    @Nullable
+    Address adoptedFrom; // a member that leaves, so this node needs all its topics
+
     final TopicSequences sequences;
     final TreeMap<Long, Retained> retained = new TreeMap<>();
     final TreeMap<Long, Backfill.Request> incomplete = new TreeMap<>(); // retained without a topic that is needed
@@ -190,11 +193,17 @@ final class PublisherLog {
         return incomplete.isEmpty() ? contiguousUpTo() : Math.min(contiguousUpTo(), incomplete.firstKey() - 1);
     }
 
-    /** Like {@link #completeUpTo}, but also ends before a batch from {@code first} on that may have been given up. */
+    /** Like {@link #completeUpTo}, but also ends before a batch from {@code first} on that is not here in full. */
     long receivedFrom(long first) {
-        long number = first;
-        while (number <= skippedUpTo && retained.get(number) instanceof Retained batch && !batch.isGivenUp) number++;
-        return number > skippedUpTo ? completeUpTo() : Math.min(number - 1, completeUpTo());
+        long last = completeUpTo();
+        long next = first;
+        for (Retained batch : retained.tailMap(first).values()) {
+            long number = batch.data.number();
+            if (number > last || number > next && next <= skippedUpTo) break;
+            if (batch.data.runs().lacks(TopicFilter.ALL)) return number - 1;
+            next = number + 1;
+        }
+        return next > skippedUpTo ? last : Math.min(next - 1, last);
     }
 
     boolean hasSeen(long number) {

@@ -204,12 +204,14 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     }
 
     @Override
-    public void adopt(SequenceRange range) {
+    public void adopt(SequenceRange range, Address leaver) {
         PublisherLog log = context.logs.get(range.source());
         if (log == null) return;
-        log.isAdopted = true;
-        for (PublisherLog.Retained batch : log.retained.tailMap(range.first()).values())
+        log.adoptedFrom = leaver;
+        for (PublisherLog.Retained batch : log.retained.tailMap(range.first()).values()) {
+            if (batch.data.number() <= range.last()) batch.isGivenUp = false; // the leaver has it
             backfill.awaits(log, batch, TopicFilter.ALL);
+        }
     }
 
     @Override

@@ -21,6 +21,7 @@ import dev.grapevine.topic.TopicEvent.Delivered;
 import dev.grapevine.topic.TopicEvent.Lost;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -985,6 +986,53 @@ class TopicNetTest {
         assertThat(holder.heldUpTo(new SequenceRange(key, 4, 5))).isEqualTo(5);
         assertThat(holder.rangesToDrain(adopted -> true))
                 .containsExactly(new SequenceRange(key, 1, 2), new SequenceRange(key, 4, 5));
+    }
+
+    /**
+     * Nobody subscribes, so only the member that has adopted a message has more than its header. When that one leaves
+     * too, after the publisher has restarted, most members would not think of asking it.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @Tag("slow")
+    void aMemberConfirmsAnAdoptedBatchOnlyWithItsContent(boolean isLeaverReachable) {
+        start(60);
+        for (int node = 0; node < 60; node++)
+            net.submit(node, new TopicCommand.Subscribe(TopicFilter.of(new BitSet())));
+        for (int i = 0; i < 20; i++) { // until all parents omit the content
+            publish(0, "t", Guarantee.RELIABLE, new byte[3]);
+            net.run(SECOND / 4);
+        }
+        long key = net.node(0).rangesToDrain(adopted -> false).getFirst().source();
+        SequenceRange range = new SequenceRange(key, 20, 20);
+        assertThat(isConfirmed(range, 0, 1)).isTrue();
+        net.restart(0);
+        net.run(SECOND);
+        assertThat(net.node(1).rangesToDrain(adopted -> true).getLast().last()).isEqualTo(20);
+        if (!isLeaverReachable) net.crash(1);
+
+        for (int node = 2; node < 5; node++) {
+            boolean isConfirmed = isConfirmed(range, 1, node);
+            PublisherLog log = net.node(node).context.logs.get(key);
+            Runs held = log.retained.get(20L).data.runs();
+            assertThat(isConfirmed).isEqualTo(!held.lacks(TopicFilter.ALL)).isEqualTo(isLeaverReachable);
+            List<SequenceRange> toDrain = net.node(node).rangesToDrain(adopted -> true);
+            assertThat(toDrain.stream().anyMatch(own -> own.last() == 20))
+                    .as("it hands the batch on")
+                    .isEqualTo(isConfirmed);
+        }
+    }
+
+    /** Polls a member for ten seconds, as a drain does. */
+    private boolean isConfirmed(SequenceRange range, int leaver, int node) {
+        for (int polls = 0; polls < 50; polls++) {
+            net.inject(node, new Input.Tick<>());
+            net.node(node).adopt(range, net.address(leaver));
+            if (net.node(node).heldUpTo(range) >= range.last()) return true;
+            net.inject(node, new Input.Tick<>());
+            net.run(200 * MS);
+        }
+        return false;
     }
 
     @Test
