@@ -87,7 +87,17 @@ final class StateLoader {
     /** Returns the shared entries. */
     Snapshot snapshot() {
 
+        if (intact) entries.replaceAll(this::withoutForgottenOrigins);
         return new Snapshot(entries, vector(0), vector(1));
+    }
+
+    /** The disk keeps vectors that were pruned. An origin whose progress was deleted since would come back as a gap. */
+    private KeyedEntry withoutForgottenOrigins(KeyedEntry saved) {
+        Entry entry = saved.entry();
+        if (entry.context().size() == 1 || entry.isTombstone()) return saved;
+        VersionVector known =
+                entry.context().filter(origin -> progress.containsKey(origin) || entry.hasValueOf(origin));
+        return new KeyedEntry(saved.key(), new Entry(known, entry.siblings()));
     }
 
     private VersionVector vector(int index) {

@@ -19,6 +19,7 @@ final class StatePersister {
     /** An origin's progress as the disk has it. */
     private record Stored(long complete, long collected) {
         static final Stored NONE = new Stored(0, 0);
+        static final Stored OUTDATED = new Stored(-1, 0);
 
         static Stored of(OriginLog log) {
             return new Stored(log.complete, log.collected);
@@ -74,7 +75,7 @@ final class StatePersister {
             OriginLog log = store.logs.of(origin);
             if (loader.isIntact()) stored.put(origin, Stored.of(log));
             else {
-                stored.put(origin, new Stored(-1, 0)); // the persisted progress is too high
+                stored.put(origin, Stored.OUTDATED); // the persisted progress is too high
                 store.logs.onLogChanged(log);
             }
         }
@@ -96,7 +97,8 @@ final class StatePersister {
         }
         hadDeadline.clear();
         dirtyLogs.removeIf(log -> {
-            Stored before = stored.getOrDefault(log.origin, Stored.NONE);
+            // An origin that an entry lists needs a record even without progress, or it would pass for forgotten.
+            Stored before = stored.getOrDefault(log.origin, log.lastVersion() > 0 ? Stored.OUTDATED : Stored.NONE);
             if (!log.origin.shared() || before.equals(Stored.of(log))) return true;
             // The disk keeps the unpruned vectors until one of their entries changes.
             if (before.complete == log.complete && changed.isEmpty()) return false;
@@ -115,7 +117,7 @@ final class StatePersister {
         List<StorageRecord> others = new ArrayList<>(List.of(horizon()));
 
         for (OriginLog log : store.logs.all())
-            if (log.origin.shared() && log.complete > 0)
+            if (log.origin.shared() && (log.complete > 0 || log.lastVersion() > 0))
                 others.add(new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log)));
 
         Stream<StorageRecord> entries = store.visible

@@ -17,7 +17,8 @@ import java.util.function.Consumer;
  * <li>{@code f}: a key of this node's node state, followed by its name in UTF-8. The value is stored as is.
  * <li>{@code t}: the same for a value with a deadline, whose 8 bytes precede it. A name has one of the two records.
  * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has two numbers: updates
- *     are complete up to the first, and tombstones were collected up to the second.
+ *     are complete up to the first, and tombstones were collected up to the second. An origin that an entry
+ *     lists has this record until it is forgotten.
  * <li>{@code h}: the {@link Horizon} in wire format, followed by the list of {@linkplain Checkpoints#inherited inherited} checkpoints if there are any.
  * </ul>
  *
