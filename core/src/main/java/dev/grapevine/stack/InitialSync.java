@@ -236,13 +236,21 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
             Target before = wait.targets.get(from);
             if (before == null && !makeRoom(wait, context)) continue;
             // A later response does not move the target, or a node would never catch up with a busy cluster.
-            boolean isNew = before == null || response.isInSync() && !before.isInSync;
+            // But if awaited data is gone, whatever has replaced it must arrive instead.
+            boolean isNew = before == null
+                    || response.isInSync() && !before.isInSync
+                    || before.missing.stream().anyMatch(range -> isLost(range, latest));
             List<ProtocolRange> missing = isNew || before == null ? new ArrayList<>(response.ranges()) : before.missing;
             missing.removeIf(range -> !latest.containsKey(range.range().source())); // expired meanwhile
             missing.replaceAll(range ->
                     renew.apply(range, latest.getOrDefault(range.range().source(), range.range())));
             wait.targets.put(from, new Target(response.isInSync(), knowsInSyncMember, missing));
         }
+    }
+
+    /** A range that ends at 0 has no data of its own: it is a checkpoint, and a busy cluster replaces those constantly. */
+    private boolean isLost(ProtocolRange awaited, Map<Long, SequenceRange> latest) {
+        return awaited.range().last() > 0 && !latest.containsKey(awaited.range().source()) && !contains.test(awaited);
     }
 
     private static boolean hasFailed(Address peer, ProtocolContext context) {

@@ -617,15 +617,15 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     }
 
     /**
-     * Each range is one complete version, a {@link PartialRange}, or a checkpoint. The node state of failed
-     * members is left out, because a newcomer that does not list one of them can never take it.
+     * Each range is one complete version, a {@link PartialRange}, or a checkpoint, which ends at 0. The node
+     * state of failed members is left out, because a newcomer that does not list one of them can never take it.
      */
     @Override
     public List<SequenceRange> syncRanges() {
         List<SequenceRange> ranges = rangesOf(log -> !context.members.isOfFailedMember(log.origin));
         for (OriginLog log : store.logs.all())
             if (log.origin.shared() && log.outOfOrderHash() != 0) ranges.add(PartialRange.of(log));
-        for (long head : store.checkpoints.heads()) ranges.add(new SequenceRange(head, 1, 1));
+        for (long head : store.checkpoints.heads()) ranges.add(new SequenceRange(head, 0, 0));
         return ranges;
     }
 
