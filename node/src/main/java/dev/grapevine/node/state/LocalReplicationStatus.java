@@ -26,7 +26,7 @@ record LocalReplicationStatus(Replica replica) implements ReplicationStatus {
                         Coalescing.newest(StateEvent.class, StateEvent::getClass),
                         event -> event instanceof StateEvent.Changed || event instanceof StateEvent.ConvergenceChanged,
                         event -> {
-                            if (event instanceof StateEvent.Changed) startTracking(); // tracking stops after a minute
+                            startTracking(); // tracking stops after a minute
                             if (event instanceof StateEvent.ConvergenceChanged(Convergence now)) listener.accept(now);
                         });
         startTracking();
