@@ -86,7 +86,8 @@ final class ConvergenceTracker {
                 && lastReported.upToDate() == current.upToDate()
                 && lastReported.members() == current.members()
                 && (lastReported.lagNanos() == 0) == (current.lagNanos() == 0);
-        if (same) return;
+        // Nobody is asked once tracking has ended, so a listener that still waits needs an event to renew it.
+        if (same && (isTracking() || current.lagNanos() == 0)) return;
         lastReported = isTracking() ? current : null;
         context.publish(new StateEvent.ConvergenceChanged(current));
     }
