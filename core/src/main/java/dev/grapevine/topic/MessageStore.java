@@ -305,6 +305,11 @@ final class MessageStore {
         }
         log.sequences.trim(log.retained.isEmpty() ? Long.MAX_VALUE : log.retained.firstKey());
         if (!log.retained.isEmpty()) return next;
+        // Only this node can report the loss of what no peer has acked, so that does not age while it is alone.
+        if (log.isReliable() && log.hasUnackedLocal()) {
+            if (context.node().liveMembers() == 1) log.renew(context.nowNanos - windowNanos);
+            next = Math.min(next, context.nowNanos + context.settings.antiEntropyWindowNanos() / 2);
+        }
         long untilNanos = log.newestNanos + windowNanos + context.settings.historyNanos();
         if (context.nowNanos >= untilNanos) {
             remove(log);

@@ -374,6 +374,12 @@ final class PublisherLog {
         evictedSuspendedNanos = hasUnackedLocal() ? 0 : suspendedNanos;
     }
 
+    /** Lets the evicted batches count as published at that time, if that is later. */
+    void renew(long publishedNanos) {
+        newestNanos = Math.max(newestNanos, publishedNanos);
+        onEvicted(publishedNanos, 0);
+    }
+
     /** Returns whether this node has published batches that no peer has acked. Only it can then report their loss. */
     boolean hasUnackedLocal() {
         return local && acked < highest;

@@ -337,6 +337,32 @@ class TopicNetTest {
         for (int node = 0; node < 3; node++) assertThat(lost(node)).isEmpty();
     }
 
+    /** It is cut off for longer than nodes remember a publisher, and the others cannot know that it has published. */
+    @ParameterizedTest
+    @ValueSource(ints = {22, 30, 50})
+    @Tag("slow")
+    void whatALonePublisherSentDaysAgoIsReportedAsLostOnceWhenItReturns(int hours) {
+        start(3);
+        net.partition(0, 1, 1);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
+        net.run(hours * HOUR);
+        net.heal();
+        net.run(26 * HOUR);
+        for (int node = 1; node < 3; node++) assertThat(lost(node)).hasSize(1);
+        assertThat(net.node(0).context.logs).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void aNewcomerHasNotLostWhatALonePublisherSentDaysAgo() {
+        start(1);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
+        net.run(50 * HOUR);
+        net.add();
+        net.run(HOUR);
+        assertThat(lost(1)).isEmpty();
+    }
+
     @Test
     void aSuspendAndAFollowingIsolationCountAsOneOutage() {
         start(3);
