@@ -402,7 +402,7 @@ class RingTest {
         openAll(cluster);
         Fault loss = cluster.partition(2);
         cluster.add();
-        cluster.runFor(Duration.ofMillis(700));
+        cluster.runFor(Duration.ofMillis(200)); // one probe interval, so that nobody is declared failed
         loss.heal();
 
         cluster.after(Duration.ZERO, cluster.node(1)::leave);
