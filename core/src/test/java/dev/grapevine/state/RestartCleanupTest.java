@@ -46,7 +46,9 @@ class RestartCleanupTest {
         quiet.restartFromDisk(0);
         quiet.runFor(100 * SECOND);
 
-        assertThat(quiet.published).filteredOn(StateEvent.GapClosed.class::isInstance).isEmpty();
+        assertThat(quiet.published)
+                .filteredOn(StateEvent.GapClosed.class::isInstance)
+                .isEmpty();
     }
 
     /** The node has a write, and nothing yet of the writer whose value that replaced. The value may still arrive. */
