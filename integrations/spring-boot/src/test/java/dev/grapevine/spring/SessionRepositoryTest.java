@@ -744,6 +744,26 @@ class SessionRepositoryTest {
         assertThat(List.of(id, forEver)).allMatch(shop.apply(1)::has);
     }
 
+    /** A slow request extends the timeout while the page polls another instance, which gets the time of access first. */
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aParallelRequestDoesNotUndoALongerTimeout(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        cluster.loss(0.1);
+        List<String> ids = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            String id = shop.apply(0).logIn("ann");
+            GrapevineSession slow = shop.apply(0).open(id);
+            slow.setMaxInactiveInterval(Duration.ofHours(1));
+            cluster.runFor(ofSeconds(2));
+            cluster.after(0, ZERO, () -> shop.apply(0).sessions.save(slow));
+            cluster.after(1, Duration.ofNanos(i * 100_000L), () -> shop.apply(1).touch(id));
+            cluster.runFor(ofSeconds(1));
+            ids.add(id);
+        }
+        cluster.runFor(TIMEOUT.plusMinutes(1));
+        assertThat(ids).allMatch(shop.apply(0)::has);
+    }
+
     @GrapevineTest(nodes = 2, seeds = 1)
     void aSlowRequestThatIsSavedTwiceShortensNoSession(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
