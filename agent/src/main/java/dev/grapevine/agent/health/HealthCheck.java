@@ -75,14 +75,13 @@ final class HealthCheck {
         return definition.toCheck(health, replicatedOutput);
     }
 
-    /** Takes over the status of the check that this one replaces. As in Consul, a TTL starts anew. */
+    /** Takes over the status of the check that this one replaces. As in Consul, a TTL and the critical time start anew. */
     void resume(HealthCheck previous) {
         health = previous.health;
         output = previous.output;
         replicatedOutput = previous.replicatedOutput;
         successes = previous.successes;
         failures = previous.failures;
-        criticalSinceNanos = previous.criticalSinceNanos;
         replicatedNanos = previous.replicatedNanos;
     }
 
@@ -94,6 +93,11 @@ final class HealthCheck {
     /** Returns for how long the check has been critical, if it is. */
     long criticalNanos(long nowNanos) {
         return nowNanos - criticalSinceNanos;
+    }
+
+    /** Gives a service that has registered again its full {@link #deregisterAfter}. */
+    void restartCriticalTime(long nowNanos) {
+        criticalSinceNanos = nowNanos;
     }
 
     /** Makes the next run due at once. */

@@ -123,7 +123,7 @@ final class Inventory {
             if (previous != null && previous.definition().serviceId().equals(definition.serviceId()))
                 check.resume(previous);
             if (saved != null) check.restore(saved, clock.getAsLong(), System.currentTimeMillis());
-        }
+        } else if (!fromFile) check.restartCriticalTime(clock.getAsLong());
         removeCheck(id);
         checks.put(id, check);
         checkIdsByService
