@@ -247,6 +247,7 @@ public final class LocalServices implements AutoCloseable {
         long nowNanos = runner.nowNanos();
         for (HealthCheck check : inventory.checks()) tick(check, nowNanos);
         inventory.commit();
+        publisher.retry();
     }
 
     private void cancelObsoleteProbes() {

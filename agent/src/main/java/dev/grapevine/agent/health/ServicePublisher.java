@@ -10,14 +10,16 @@ import dev.grapevine.agent.http.HttpException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Keeps this node's part of the replicated registry equal to its services and checks. Thread-safe. */
 final class ServicePublisher {
@@ -26,6 +28,7 @@ final class ServicePublisher {
     private final ServiceRegistry registry;
     private final String node;
     private final Map<String, Service> published = new HashMap<>(); // by id
+    private final SequencedSet<String> rejected = new LinkedHashSet<>(); // ids, the oldest first
     private @Nullable List<Check> nodeChecks;
 
     ServicePublisher(Grapevine node) {
@@ -74,13 +77,6 @@ final class ServicePublisher {
         if (published.remove(id) != null) write(id);
     }
 
-    private void write(String id) {
-        Service service = published.get(id);
-        warnOnFailure(
-                "service " + id,
-                () -> service == null ? registry.deregister(id) : registry.registerUntilRestart(service));
-    }
-
     synchronized void publishNodeChecks(List<Check> checks) {
         Service asService = Service.named(node);
         for (Check check : checks) asService = asService.with(check);
@@ -89,18 +85,37 @@ final class ServicePublisher {
         if (nodeChecks != null && Health.of(nodeChecks) != asService.health())
             LOG.info("node {} is {}", node, asService.health());
         nodeChecks = fitted;
-        warnOnFailure("the node's checks", () -> registry.setNodeChecks(fitted));
+        write(Inventory.NODE);
     }
 
-    private static void warnOnFailure(String subject, Supplier<CompletableFuture<WriteResult>> write) {
-        Consumer<Throwable> warn = failure -> LOG.warn("cannot publish {}: {}", subject, failure.toString());
+    /** Repeats one rejected write, since a status may never change again. It takes them in turn. */
+    synchronized void retry() {
+        if (!rejected.isEmpty()) write(rejected.removeFirst(), Level.DEBUG);
+    }
+
+    private void write(String id) {
+        write(id, Level.WARN);
+    }
+
+    /** Writes a service, or the checks of the {@link Inventory#NODE}. */
+    private void write(String id, Level ofFailure) {
+        Service service = published.get(id);
         try {
-            write.get().whenComplete((result, failure) -> {
-                if (failure != null) warn.accept(failure);
+            CompletableFuture<WriteResult> write = id.equals(Inventory.NODE)
+                    ? registry.setNodeChecks(Objects.requireNonNull(nodeChecks))
+                    : service == null ? registry.deregister(id) : registry.registerUntilRestart(service);
+            write.whenComplete((result, failure) -> {
+                if (failure != null) onRejected(id, failure, ofFailure);
             });
         } catch (IllegalArgumentException tooLarge) {
-            warn.accept(tooLarge);
+            onRejected(id, tooLarge, ofFailure);
         }
+    }
+
+    private synchronized void onRejected(String id, Throwable failure, Level level) {
+        rejected.add(id);
+        String subject = id.equals(Inventory.NODE) ? "the node's checks" : "service " + id;
+        LOG.atLevel(level).log("cannot publish {}: {}", subject, failure.toString());
     }
 
     /** Corrects what the cluster still attributes to this node from a previous run, now and whenever it reappears. */
@@ -119,8 +134,6 @@ final class ServicePublisher {
     }
 
     private synchronized void reconcileNodeChecks() {
-        List<Check> checks = nodeChecks;
-        if (checks != null && !checks.equals(registry.nodeChecks(node)))
-            warnOnFailure("the node's checks", () -> registry.setNodeChecks(checks));
+        if (nodeChecks != null && !nodeChecks.equals(registry.nodeChecks(node))) write(Inventory.NODE);
     }
 }
