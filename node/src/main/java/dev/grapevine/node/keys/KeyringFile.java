@@ -16,7 +16,7 @@ import java.util.Set;
 
 /**
  * The keys that an operator has rotated to, in the data directory. They replace the configured ones at a start if those
- * are older: if their primary key was configured at the time of a rotation, or a rotation has retired it.
+ * are older: if their primary key was configured at the time of a rotation, or a rotation has begun to retire it.
  */
 public final class KeyringFile {
     private static final String HEADER_PREFIX = "# replaces the configured key ";
@@ -66,7 +66,8 @@ public final class KeyringFile {
         Set<String> lines = new LinkedHashSet<>(List.of(header));
         if (Files.exists(file))
             for (String line : Files.readAllLines(file)) if (line.startsWith(HEADER_PREFIX)) lines.add(line);
-        if (!headerOf(before).equals(headerOf(after))) lines.add(headerOf(before));
+        boolean isInstall = after.encoded().size() > before.encoded().size();
+        if (isInstall || !headerOf(before).equals(headerOf(after))) lines.add(headerOf(before));
         for (byte[] key : after.encoded()) lines.add(Key.of(key).base64());
         PrivateFile.write(file, String.join("\n", lines) + "\n");
         PrivateFile.fsyncDirectory(Objects.requireNonNull(file.getParent()));
