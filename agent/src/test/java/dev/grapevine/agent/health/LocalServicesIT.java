@@ -27,9 +27,10 @@ class LocalServicesIT {
         registry.deregister("none").join();
     }
 
-    // While the registry is full, a service fails and the host goes into maintenance. Both writes are rejected, and
-    // neither
-    // status changes again, so clients would go on using the service.
+    /**
+     * While the registry is full, a service fails and the host goes into maintenance. Both writes are rejected, and neither
+     * status changes again, so clients would go on using the service.
+     */
     @Test
     void whatAFullRegistryHasRejectedIsPublishedOnceThereIsRoom() throws Exception {
         try (Grapevine node = Grapevine.builder("a").heapBytes(16 << 20).start();
