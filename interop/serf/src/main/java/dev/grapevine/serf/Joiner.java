@@ -198,6 +198,13 @@ final class Joiner {
         reconnectAddresses.values().removeIf(known -> known.equals(address));
     }
 
+    /** Likewise forgets the old address of a member that has come back at another one. */
+    void onJoined(Node node) {
+        MemberTable.Entry before = context.members.get(node.name);
+        Address old = before == null ? reconnectAddresses.get(node.name) : before.address.address();
+        if (old != null && !old.equals(node.address.address())) onLeft(node.name, old);
+    }
+
     /** Tries to reconnect to a random failed member or, less often if there is none, to a reaped one. */
     void reconnectTick() {
         List<MemberTable.Entry> failed = new ArrayList<>();

@@ -232,6 +232,7 @@ final class SerfDelegate {
         long until = context.now() + NEW_MEMBER_ROUNDS * context.settings.timings.gossipNanos();
         newMembers.remove(node.address.address());
         newMembers.put(node.address.address(), new NewMember(context.eventQueue.totalQueued(), until));
+        context.joiner.onJoined(node); // while the member table still has the old address
         context.members.onJoin(node);
     }
 

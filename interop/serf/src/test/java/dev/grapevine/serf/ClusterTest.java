@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests clusters of Serf machines on a virtual network. Replay a failing seed with {@code -Dgrapevine.seed=N}. */
 class ClusterTest {
@@ -216,6 +217,47 @@ class ClusterTest {
         cluster.add(TestCluster.settings("stranger", leaves.address));
         cluster.run(3600 * SECOND);
         assertThat(cluster.allSeeAlive(List.of(stays, restarted))).isTrue();
+    }
+
+    /**
+     * A pod is killed and comes back at another address, and its old one goes to a pod of another cluster. One member
+     * knows the old address as its seed, and one from its snapshot.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theOldAddressOfAMemberThatMovedIsNotFetchedBack(boolean fromSnapshot) {
+        TestCluster cluster = new TestCluster(9);
+        Member moves = cluster.add(1);
+        List<String> lines = fromSnapshot ? List.of("alive: n1 " + moves.address) : List.of();
+        Member stays = cluster.add(TestCluster.settings("n2", TestCluster.address(2))
+                .snapshot(Snapshot.replay(lines, false, new ArrayList<>())));
+        if (!fromSnapshot) cluster.join(stays, moves);
+        cluster.run(10 * SECOND);
+        cluster.kill(moves);
+        cluster.run(120 * SECOND);
+        Member moved = cluster.add(TestCluster.settings("n1", TestCluster.address(3)));
+        cluster.join(moved, stays);
+        cluster.run(120 * SECOND);
+        assertThat(cluster.allSeeAlive(List.of(stays, moved))).isTrue();
+        cluster.add(TestCluster.settings("stranger", moves.address));
+        cluster.run(3600 * SECOND);
+        assertThat(cluster.status(stays, "stranger")).isEqualTo(MemberStatus.NONE);
+    }
+
+    /** Like the above, but the member moved while this node was down, so only the snapshot has its old address. */
+    @Test
+    void aMemberOfTheSnapshotThatHasMovedSinceIsNotSoughtAtItsOldAddress() {
+        TestCluster cluster = new TestCluster(9);
+        cluster.grow(2);
+        cluster.run(10 * SECOND);
+        Address old = TestCluster.address(9);
+        List<String> lines = List.of("alive: n1 " + cluster.members.get(0).address, "alive: n2 " + old);
+        Member restarted = cluster.add(TestCluster.settings("n3", TestCluster.address(3))
+                .snapshot(Snapshot.replay(lines, false, new ArrayList<>())));
+        cluster.run(120 * SECOND);
+        cluster.add(TestCluster.settings("stranger", old));
+        cluster.run(3600 * SECOND);
+        assertThat(cluster.status(restarted, "stranger")).isEqualTo(MemberStatus.NONE);
     }
 
     @Test
