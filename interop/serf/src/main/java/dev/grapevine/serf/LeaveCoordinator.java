@@ -101,6 +101,12 @@ final class LeaveCoordinator {
         leaveCommand = id;
         phase = Phase.INTENT;
         context.snapshotter.onLeave();
+        if (context.memberlist.isInactive()) {
+            // Another node holds our name, and the members would take whatever we announce as its leave.
+            phase = Phase.PROPAGATE;
+            step();
+            return;
+        }
         SerfMessage.Leave intent = new SerfMessage.Leave(context.memberClock.increment(), context.settings.name, false);
         context.members.onLeaveIntent(intent, true, () -> {});
         if (!context.members.hasOthersAlive()) {

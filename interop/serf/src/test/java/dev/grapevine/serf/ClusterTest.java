@@ -472,6 +472,26 @@ class ClusterTest {
         return null;
     }
 
+    /** A cloned machine has lost the vote about its name, and an operator stops it gracefully. */
+    @Test
+    void theLoserOfANameConflictDoesNotLeaveInTheNameOfTheWinner() {
+        TestCluster cluster = new TestCluster(12);
+        cluster.grow(4);
+        cluster.run(10 * SECOND);
+        List<Member> members = List.copyOf(cluster.members);
+        Member clone = cluster.add(TestCluster.settings("n2", TestCluster.address(9)));
+        cluster.join(clone, members.get(0));
+        cluster.run(20 * SECOND);
+        assertThat(clone.eventsOf(SerfEvent.WaitingForName.class)).isNotEmpty();
+        long leave = cluster.command(clone, new SerfCommand.Leave());
+        cluster.run(20 * SECOND);
+        assertThat(clone.results).containsKey(leave);
+        for (Member member : members)
+            assertThat(member.eventsOf(SerfEvent.MembersChanged.class))
+                    .extracting(SerfEvent.MembersChanged::change)
+                    .containsOnly(SerfEvent.MemberEventType.JOIN);
+    }
+
     @Test
     void aPausedNodeSuspectsNoOther() {
         TestCluster cluster = new TestCluster(31);
