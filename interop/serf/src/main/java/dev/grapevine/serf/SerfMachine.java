@@ -150,7 +150,11 @@ public final class SerfMachine implements Machine {
             }
             case SerfCommand.ForceLeave(String node, boolean prune) ->
                 context.leaveCoordinator.forceLeave(id, node, prune);
-            case SerfCommand.SetTags(Map<String, String> newTags) -> setTags(id, new LinkedHashMap<>(newTags));
+            case SerfCommand.SetTags(Map<String, String> newTags) -> {
+                // The alive message would supersede our dead message.
+                if (context.rules.isLeaving()) context.reject(id, RejectionReason.CLOSED, "this node is leaving");
+                else setTags(id, new LinkedHashMap<>(newTags));
+            }
             case SerfCommand.SendUserEvent event -> context.events.send(id, event);
             case SerfCommand.Query query -> sendQuery(id, query);
             case SerfCommand.Respond(QueryKey key, Bytes payload) -> {

@@ -103,6 +103,24 @@ class ClusterTest {
                 .isNotNegative();
     }
 
+    /** An event handler or a load reporter sets tags while the node shuts down, after its dead message. */
+    @Test
+    void tagsSetDuringALeaveDoNotBringTheNodeBack() {
+        TestCluster cluster = new TestCluster(11);
+        cluster.grow(3);
+        cluster.run(10 * SECOND);
+        Member leaver = cluster.members.get(2);
+        long leave = cluster.command(leaver, new SerfCommand.Leave());
+        cluster.runUntil(5 * SECOND, () -> cluster.status(cluster.members.get(0), "n3") == MemberStatus.LEFT);
+        assertThat(leaver.results).doesNotContainKey(leave);
+        long tags = cluster.command(leaver, new SerfCommand.SetTags(Map.of("load", "0")));
+        cluster.runUntil(12 * SECOND, () -> leaver.results.containsKey(leave));
+        cluster.kill(leaver);
+        cluster.run(60 * SECOND);
+        assertNoFailures(cluster);
+        assertThat(leaver.rejections).containsKey(tags);
+    }
+
     @Test
     void aNodeThatLeavesIsSeenLeftByAllAndNeverFailed() {
         TestCluster cluster = new TestCluster(11);
