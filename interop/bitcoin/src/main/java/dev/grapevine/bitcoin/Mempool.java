@@ -26,19 +26,16 @@ final class Mempool {
         final long arrivedNanos;
         final @Nullable Peer source;
         boolean isRelayed; // at least one other peer has it
-        final int depth; // length of its chain of unconfirmed ancestors
 
         @Nullable
         Peer canary; // the only peer it is offered to; null once released to all
 
-        private Entry(
-                Transaction transaction, long fee, long sequence, long arrivedNanos, @Nullable Peer source, int depth) {
+        private Entry(Transaction transaction, long fee, long sequence, long arrivedNanos, @Nullable Peer source) {
             this.transaction = transaction;
             this.fee = fee;
             this.sequence = sequence;
             this.arrivedNanos = arrivedNanos;
             this.source = source;
-            this.depth = depth;
         }
 
         /** Returns satoshi per 1000 virtual bytes; 0 if the fee is unknown. */
@@ -118,16 +115,21 @@ final class Mempool {
 
     /** Returns the length of the transaction's longest chain of unconfirmed ancestors. */
     int depth(Transaction transaction) {
-        int depth = 0;
-        for (Outpoint input : transaction.inputs()) {
-            Entry parent = byId.get(input.transaction());
-            if (parent != null) depth = Math.max(depth, parent.depth + 1);
+        List<Transaction> generation = List.of(transaction);
+        for (int depth = 0; ; depth++) {
+            Set<Entry> parents = new LinkedHashSet<>();
+            for (Transaction child : generation)
+                for (Outpoint input : child.inputs()) {
+                    Entry parent = byId.get(input.transaction());
+                    if (parent != null) parents.add(parent);
+                }
+            if (parents.isEmpty()) return depth;
+            generation = parents.stream().map(parent -> parent.transaction).toList();
         }
-        return depth;
     }
 
     Entry add(Transaction transaction, long fee, long nowNanos, @Nullable Peer source) {
-        Entry entry = new Entry(transaction, fee, ++lastSequence, nowNanos, source, depth(transaction));
+        Entry entry = new Entry(transaction, fee, ++lastSequence, nowNanos, source);
         byId.put(transaction.id(), entry);
         byWitnessId.put(transaction.witnessId(), entry);
         for (Outpoint input : transaction.inputs()) spenders.put(input, entry);

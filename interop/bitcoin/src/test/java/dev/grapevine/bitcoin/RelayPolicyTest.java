@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.sim.Host;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
@@ -98,6 +99,24 @@ class RelayPolicyTest {
     private String offer(Host relay, Transaction transaction) {
         var result = net.execute(relay, new BitcoinCommand.Send(transaction));
         return Objects.requireNonNullElse(result.rejectionMessage(), "accepted");
+    }
+
+    /** A busy wallet keeps spending its own change, and its newest payment misses the block. */
+    @Test
+    void confirmedAncestorsDoNotCountTowardsTheLimitOfAChain() {
+        Host relay = net.node(settings -> settings);
+        net.mine(relay, BLOCKS.subList(0, 101));
+        List<Transaction> payments = new ArrayList<>();
+        Transaction next = Fixtures.spend(coinbase(0), 0, 1, 1_000);
+        while (payments.size() < 25) {
+            assertThat(offer(relay, next)).isEqualTo("accepted");
+            payments.add(next);
+            next = Fixtures.spend(next, 0, 1, 1_000);
+        }
+        assertThat(offer(relay, next)).contains("too many unconfirmed ancestors");
+        net.mine(relay, List.of(Fixtures.block(BLOCKS.get(100).header(), 102, 0, payments.subList(0, 24))));
+        assertThat(net.status(relay).height()).isEqualTo(102);
+        assertThat(offer(relay, next)).isEqualTo("accepted");
     }
 
     @Test
