@@ -126,7 +126,7 @@ final class QueryHandler {
         if (!LamportClock.isValid(query.lTime())) return false;
         context.queryClock.witness(query.lTime());
         if (query.lTime() < minTime) return false;
-        if (!window.add(query.lTime(), context.queryClock.time(), query.id())) return false;
+        if (!window.add(query.lTime(), context.queryClock.time(), query.id(), context.members.size())) return false;
         boolean rebroadcast = (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0;
         if (!matchesFilters(query.filters())) return rebroadcast;
         context.snapshotter.onQuery(query.lTime());

@@ -93,7 +93,7 @@ final class UserEventHandler {
         // Serf 0.9 omits an empty payload, so treat empty and absent as equal.
         Bytes payload = event.payload() == null || event.payload().size() == 0 ? null : event.payload();
         PushPullState.BufferedEvent buffered = new PushPullState.BufferedEvent(event.name(), payload);
-        if (!window.add(event.lTime(), context.eventClock.time(), buffered)) return false;
+        if (!window.add(event.lTime(), context.eventClock.time(), buffered, context.members.size())) return false;
         context.snapshotter.onEvent(event.lTime());
         context.coalescer.onUserEvent(
                 new SerfEvent.UserEventReceived(event.lTime(), event.name(), event.payload(), event.cc()));

@@ -462,6 +462,18 @@ class MessageHandlingTest {
                         commands, RejectionReason.LIMIT_EXCEEDED, "Encoded length of tags exceeds limit of 512 bytes"));
     }
 
+    /** Cron makes each member send an event at the same moment, so all have the same Lamport time. */
+    @ParameterizedTest
+    @CsvSource({"300, 300", "1100, 1024"})
+    void eventsThatAllMembersSendAtOnceAreDelivered(int members, int delivered) {
+        for (int i = 0; i < members; i++) receive(alive("m" + i, 2 + i, 1));
+        for (int i = 0; i < members; i++)
+            receive(new Message.User(new SerfMessage.UserEvent(5, "done", Bytes.utf8("m" + i), false).encode()));
+        assertThat(events)
+                .filteredOn(SerfEvent.UserEventReceived.class::isInstance)
+                .hasSize(delivered);
+    }
+
     @Test
     void anEventWithoutPayloadIsTheSameAsOneWithAnEmptyPayload() {
         for (Bytes payload : new Bytes[] {null, Bytes.EMPTY})

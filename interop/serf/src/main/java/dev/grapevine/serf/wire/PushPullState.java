@@ -22,7 +22,7 @@ public record PushPullState(
         @MaxEntries(PushPullState.MAX_EVENTS) List<Slot> events)
         implements SerfMessage {
     /** Twice the size of Serf's event buffer. Keeps a peer from making us allocate an object per byte it sends. */
-    static final int MAX_EVENTS = 1024;
+    public static final int MAX_EVENTS = 1024;
 
     public record Slot(
             long lTime,
