@@ -521,6 +521,9 @@ public final class NodeMachine implements Machine {
             transport.reply(to.stream(), typed(message));
         } else if (message instanceof Message.Join) {
             transport.sendToAnyProcess(to.address(), typed(message), joinsOverTcp());
+        } else if (message instanceof Message.ConfirmRequest) {
+            transport.sendNamed(
+                    to.address(), message.type(), message); // its answer takes a probe, and is no direct reply
         } else if (message instanceof Message.Ping ping && ping.digest() != 0) {
             // A ping without a digest is part of a bulk check or is relayed for another node.
             protocols.beforeProbe(to.address(), context);

@@ -551,7 +551,8 @@ final class Prober {
             return;
         }
         probe(state, Purpose.CONFIRM, acked -> {
-            if (!acked) context.send(from, context.suspicionOf(state.member));
+            // A NAT's flow for the source may have expired by now, if the request has waited through a pause.
+            if (!acked) context.send(from.sender(), context.suspicionOf(state.member));
             // Only a refutation ends the suspicion, and its reporter may have no path on which to ask for one.
             else if (state.member.incarnation() == request.incarnation()) context.send(state.member.address(), request);
         });

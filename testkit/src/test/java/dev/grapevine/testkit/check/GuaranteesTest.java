@@ -432,6 +432,15 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Two nodes of a host are suspended. A request to confirm that one has failed waits at the other, which answers it a second late. */
+    @Test
+    void noConfirmationOfASuspicionGoesIntoAnExpiredNatFlow() {
+        new Checker()
+                .replay(
+                        "seed=1799161091851 members=6 jobs shared-machines new-addresses kubernetes early-reaping short-grace-period three-voters one-ring port-mappings slow-replication voters=3 settle(0,0,0) suspend(0.001,59.314,2) shifting-partition(0.98,58.334,3)")
+                .assertPassed();
+    }
+
     /** The last member with the data admits a newcomer and is then paused. The listing does not say that it is ready. */
     @Test
     void twoNewcomersWaitForAListedSeedThatFailsBeforeItSaysThatItHasData() {
