@@ -179,6 +179,32 @@ class BackingStoreTest {
         assertThat(flushed).isCompletedExceptionally();
     }
 
+    /** Only a reconciliation finds the writes beyond the 100,000 that may wait for the store, and none runs before the sync. */
+    @Test
+    @Tag("slow")
+    void aFlushBeforeTheInitialSyncConfirmsNoWriteThatFoundNoRoomToWait() {
+        crashAll();
+        storeIsDown();
+        cluster.start(0);
+        Map<String, String> values = new TreeMap<>();
+        for (int i = 0; i < 101_000; i++) {
+            values.put("k" + i, "");
+            if (values.size() < 1_000) continue;
+            cluster.await(flags(0).putAll(values));
+            values.clear();
+        }
+        cutOff.clear();
+
+        CompletableFuture<Integer> flushed =
+                cluster.node(0).state().flush(ofMinutes(5)).thenApply(done -> rows.size());
+        cluster.runFor(ofSeconds(5));
+        assertThat(cluster.node(0).health().isReady()).isFalse();
+        cluster.start(1);
+        cluster.start(2);
+
+        assertThat(cluster.await(flushed)).isEqualTo(101_000);
+    }
+
     @Test
     void aLeaveSaysWhatItCouldNotSave() {
         storeIsDown();

@@ -66,6 +66,7 @@ public final class StoredMaps implements NodeHealth.Check {
     private boolean isRunning;
     private boolean hasWork;
     private boolean mustReconcile = true;
+    private volatile boolean hasDroppedRows; // which only a reconciliation finds
     private int retrySeconds;
     private int outdatedSeconds;
 
@@ -119,7 +120,10 @@ public final class StoredMaps implements NodeHealth.Check {
         if (!isNew || !latest.origin().equals(replica.machine().sharedOrigin())) return;
         boolean fits = unsaved.size() < MAX_UNSAVED_ROWS;
         if (fits) unsaved.add(change.key(), UnsavedRows.rowOf(change.key(), latest));
-        request(!fits);
+        synchronized (this) {
+            hasDroppedRows |= !fits;
+            request(!fits);
+        }
     }
 
     @Override
@@ -235,7 +239,7 @@ public final class StoredMaps implements NodeHealth.Check {
         } finally {
             endPass(error);
         }
-        if (error == null)
+        if (error == null && !hasDroppedRows)
             for (Wait wait : waits()) if (wait.afterPass >= 0 && wait.afterPass < pass) wait.future.complete(null);
     }
 
@@ -249,6 +253,7 @@ public final class StoredMaps implements NodeHealth.Check {
     private synchronized boolean takeReconciliation() {
         if (!mustReconcile || !hasSynced.getAsBoolean()) return false;
         mustReconcile = false;
+        hasDroppedRows = false;
         return true;
     }
 
@@ -307,7 +312,10 @@ public final class StoredMaps implements NodeHealth.Check {
     }
 
     private String problem() {
-        return store.hangs() ? "it does not respond" : Objects.requireNonNullElse(failure, "it is slow");
+        String delay = hasDroppedRows && !hasSynced.getAsBoolean()
+                ? "so many writes are saved only after the initial sync"
+                : "it is slow";
+        return store.hangs() ? "it does not respond" : Objects.requireNonNullElse(failure, delay);
     }
 
     @Override
