@@ -78,7 +78,8 @@ public interface StateBackup {
 
     /**
      * Like {@link #importFrom}, for what this node has set aside, which it then discards. Keys that the cluster has deleted come
-     * back. A counter for which the cluster's value is kept stays set aside. Without a list of collections, Grapevine's own are only discarded.
+     * back. A counter for which the cluster's value is kept stays set aside, and so do the earlier values of one that was set aside
+     * several times. Without a list of collections, Grapevine's own are only discarded.
      */
     CompletableFuture<Imported> importSetAside(Existing existing, String... collections);
 

@@ -130,6 +130,7 @@ public final class LocalStateBackup implements StateBackup {
                 existing,
                 plan -> discard(source.partsOf(collections).stream()
                         .filter(part -> !plan.keptCounters.contains(part.collection()))
+                        .filter(part -> !source.hasEarlierCounterValue(part))
                         .toList()));
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine.node.backup;
 
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -42,6 +43,16 @@ record SetAsideSource(String owner, List<SetAsidePart> parts) implements ExportS
         for (StateKey collection : select(names))
             itemsFrom(collection).forEachOrdered(item -> latest.putIfAbsent(item.key(), item));
         return List.copyOf(latest.values());
+    }
+
+    /** Returns whether a part has a value of a counter that {@link #latestItems} passes over for a later one. */
+    boolean hasEarlierCounterValue(SetAsidePart part) {
+        return Namespaces.isCounter(part.collection().namespace())
+                && part.keys() > 0
+                && parts.stream()
+                        .anyMatch(later -> later.id() > part.id()
+                                && later.keys() > 0
+                                && later.collection().equals(part.collection()));
     }
 
     /** Returns the parts of the collections with these names; all without names. */

@@ -98,6 +98,23 @@ class SetAsideStateIT {
         }
     }
 
+    /** The node was away twice. It counted on from the cluster's value in between, so neither value includes the other. */
+    @Test
+    void anImportDoesNotDiscardTheEarlierValueOfACounterThatWasSetAsideTwice() throws IOException {
+        StateEvent.SetAside first = dropped(state -> state.counter("visits").add(1_000).join());
+        StateEvent.SetAside second = dropped(state -> state.counter("visits").add(7).join());
+        try (Grapevine node = startAfter(first, second)) {
+            StateBackup backup = node.state().backup();
+
+            backup.importSetAside(Existing.KEEP).join();
+
+            assertThat(node.state().counter("visits").value()).isEqualTo(7);
+            ByteArrayOutputStream text = new ByteArrayOutputStream();
+            backup.exportSetAsideTo(text);
+            assertThat(text.toString(UTF_8).lines()).containsExactly("grapevine-state 1", "counter visits 1000", "end");
+        }
+    }
+
     @Test
     void whatDoesNotFitIsCountedAndReported() {
         SetAsideState state = new SetAsideState("a", null, 1_500, false, () -> 0);
