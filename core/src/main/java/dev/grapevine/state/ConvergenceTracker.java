@@ -45,12 +45,16 @@ final class ConvergenceTracker {
         long nanos = context.nowNanos;
         // Ages count only from when tracking starts, so until then the latest write stands for all.
         if (!isTracking()) unreplicated.removeIf(write -> write.origin.equals(origin));
-        UnreplicatedWrite last = unreplicated.peekLast();
-        // Coalesce writes within one interval: only the age of the oldest matters.
-        if (last != null && last.origin.equals(origin) && nanos - last.nanos < context.settings.intervalNanos())
-            nanos = unreplicated.removeLast().nanos;
+        // Coalesce writes within one interval, and all once there is no room: only the age of the oldest matters.
+        for (UnreplicatedWrite last : unreplicated.reversed()) {
+            if (!last.origin.equals(origin)) continue;
+            if (nanos - last.nanos < context.settings.intervalNanos() || unreplicated.size() >= MAX_UNREPLICATED) {
+                nanos = last.nanos;
+                unreplicated.removeLastOccurrence(last);
+            }
+            break;
+        }
         unreplicated.addLast(new UnreplicatedWrite(origin, context.store.visibleVersion(origin), nanos));
-        if (unreplicated.size() > MAX_UNREPLICATED) unreplicated.pollFirst();
     }
 
     /** A member that has just arrived is not known to have the writes that all earlier ones confirmed. */

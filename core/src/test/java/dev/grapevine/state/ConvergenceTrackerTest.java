@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Convergence;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ConvergenceTrackerTest {
@@ -24,6 +25,23 @@ class ConvergenceTrackerTest {
         listenFor(30);
 
         assertThat(events().getLast()).isEqualTo(new StateEvent.ConvergenceChanged(new Convergence(2, 2, 0)));
+    }
+
+    /** A member is out of reach for a quarter of an hour, which is more intervals than the tracker has records. */
+    @Test
+    @Tag("slow")
+    void theLagKeepsGrowingHoweverManyWritesAMemberLacks() {
+        cluster.checkInvariants = false;
+        cluster.network.packetFilter((from, to) -> false);
+        for (int second = 0; second < 1_000; second++) {
+            cluster.submit(0, new StateCommand.TrackConvergence());
+            for (int i = 0; i < 5; i++) {
+                cluster.put(0, StateKey.shared("m", "k"), new byte[1]);
+                cluster.runFor(SECOND / 5);
+            }
+        }
+
+        assertThat(cluster.nodes[0].convergence().lagNanos()).isGreaterThan(999 * SECOND);
     }
 
     /** A listener renews the tracking with each event. */
