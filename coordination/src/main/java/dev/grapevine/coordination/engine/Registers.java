@@ -88,6 +88,7 @@ public final class Registers {
     private final RegisterReads reads;
     private final ToLongFunction<String> onRead;
     private List<Owner> fellowVoters = List.of(); // empty unless this node votes
+    private int reservations; // among the stored registers; the others belong to jobs
 
     /** @param onRead gets the keys that any member reads, and returns this member's {@link JobFitness} or 0 */
     Registers(Group group, ToLongFunction<String> onRead) {
@@ -113,7 +114,7 @@ public final class Registers {
         Failure notHeld = Failure.rejected(RejectionReason.CONFLICT, "the lock is not held any more");
         Register before = get(lock.lock);
         if (lock.state != Acquisition.State.HELD) onFailure.accept(notHeld);
-        else if (group.limits.isReached(Limit.RESERVATIONS, stored.size() + rounds.size())
+        else if (group.limits.isReached(Limit.RESERVATIONS, reservations + rounds.size())
                 || group.channels.keySet().stream().anyMatch(group::hasBacklog))
             onFailure.accept(Failure.rejected(
                     RejectionReason.OVERLOADED,
@@ -152,8 +153,13 @@ public final class Registers {
 
     /** Has no limit, since a write is confirmed, and the next holder relies on it. */
     void merge(Register register) {
-        if (register.isNewerThan(get(register.key())))
-            stored.put(register.key(), new Stored(register, group.nowNanos + register.timeToLiveNanos()));
+        if (!register.isNewerThan(get(register.key()))) return;
+        Stored before = stored.put(register.key(), new Stored(register, group.nowNanos + register.timeToLiveNanos()));
+        if (before == null && isReservation(register.key())) reservations++;
+    }
+
+    private static boolean isReservation(String key) {
+        return !key.startsWith(Keys.JOB_RECORD) && !key.startsWith(Keys.CONTROL);
     }
 
     void onRead(String from, GroupMessage.Read read) {
@@ -214,6 +220,8 @@ public final class Registers {
 
     void sweep() {
         stored.values().removeIf(register -> register.untilNanos <= group.nowNanos);
+        reservations =
+                (int) stored.keySet().stream().filter(Registers::isReservation).count();
     }
 
     void close() {

@@ -335,6 +335,34 @@ class GroupMachineTest {
         assertThat(trio.acquire("c")).isEmpty();
     }
 
+    /** The members keep the record of a job for 30 days, also if the job no longer exists. */
+    @Test
+    void theRecordsOfJobsDoNotCountAsReservations() {
+        assertThat(reserveBeside(Keys.JOB_RECORD, 0)).containsExactly("confirmed");
+    }
+
+    @Test
+    void reservationsCountAgainstTheirLimitUntilTheyEnd() {
+        assertThat(reserveBeside(Keys.LOCK, 0)).containsExactly("rejected");
+        assertThat(reserveBeside(Keys.LOCK, 2)).containsExactly("confirmed");
+    }
+
+    /** Reserves a lock some seconds after the holder got as many registers of one second as it may have reservations. */
+    private static List<String> reserveBeside(String prefix, int seconds) {
+        Trio trio = new Trio();
+        trio.enter(1, "a");
+        GroupMachine holder = trio.machines.get("b");
+        Acquisition hold = trio.acquire("b").getFirst();
+        for (int i = 0; i < Limits.DEFAULT.get(Limit.RESERVATIONS); i++)
+            holder.registers().merge(new Register(prefix + i, 1, 1, "a", new byte[0], SECOND));
+        trio.advanceTo(seconds * SECOND);
+        List<String> ends = new ArrayList<>();
+        holder.registers().reserve(hold, SECOND, SECOND, () -> ends.add("confirmed"), failure -> ends.add("rejected"));
+        holder.end();
+        trio.deliver(1_000);
+        return ends;
+    }
+
     /** An arbiter that answers when it is told to. */
     private static final class Arbiter implements ArbiterJobStore.Calls {
         final ArrayDeque<Runnable> calls = new ArrayDeque<>();
