@@ -82,6 +82,7 @@ final class GroupRunner implements GroupMachine.Output {
         if (ring.isExclusive())
             view = ExtensionHost.of(node)
                     .watch(ring.name(), () -> driver.executor().execute(this::tick));
+        else run(GroupMachine::expectNoLease);
         driver.closed().thenRunAsync(this::tick, driver.executor());
         tick();
     }

@@ -130,6 +130,20 @@ class LimiterFallbackTest {
                 .isInstanceOf(RejectedException.class);
     }
 
+    /** A group without a quorum never has a lease, so there is no owner to wait for. */
+    @Test
+    void aGroupThatNeedsNoQuorumDecidesAtOnceOnANodeThatHasJustStarted() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            RateLimiter limiter = Coordination.open(cluster.node(0), "g", RingOptions.DEFAULT)
+                    .rateLimiter("r", LIMIT.withTimeout(ofSeconds(10)));
+
+            CompletableFuture<RateLimiter.Decision> decision = limiter.tryAcquire("k");
+            cluster.runFor(ofSeconds(1));
+
+            assertThat(decision).isCompletedWithValueMatching(RateLimiter.Decision::isAllowed);
+        }
+    }
+
     @GrapevineTest(nodes = 3, seeds = 1)
     void aChangedLimitLeavesNoDebtBeyondOnePeriod(SimulatedCluster cluster) {
         start(cluster);

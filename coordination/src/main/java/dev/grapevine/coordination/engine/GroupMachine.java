@@ -96,6 +96,11 @@ public final class GroupMachine {
         if (!group.hasLease()) direct.setOwners(owners);
     }
 
+    /** Notes that the ring is not exclusive, so that no request waits for a lease while the clock is still near 0. */
+    public void expectNoLease() {
+        group.leasedNanos = Long.MIN_VALUE / 2;
+    }
+
     public JobTable jobs() {
         return jobs;
     }
