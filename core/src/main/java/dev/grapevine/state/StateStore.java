@@ -518,6 +518,11 @@ public final class StateStore {
         if (free != id) movedIds.put(rowId, free);
     }
 
+    /** Returns the ids that {@link #addId} has given to entries whose own was taken. */
+    List<Long> movedIds() {
+        return List.copyOf(movedIds.values());
+    }
+
     // ---- garbage collection ----
 
     /** Prunes a key's version vector to that of {@code after}, or drops the entry for {@link Entry#ABSENT}. */

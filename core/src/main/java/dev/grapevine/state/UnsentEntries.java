@@ -30,6 +30,9 @@ final class UnsentEntries {
             this.keys.put(key, VersionVector.EMPTY);
             take(key, store.entryOf(key));
         }
+        // An entry whose own id was taken could not be followed through a change, so it goes by its name.
+        for (long id : store.movedIds())
+            if (takeId(id) && store.keyOfId(id) instanceof StateKey key) this.keys.put(key, VersionVector.EMPTY);
     }
 
     boolean isEmpty() {
@@ -65,7 +68,13 @@ final class UnsentEntries {
     // An entry gets a former id again when its vector is pruned, so an id must count only once.
     private boolean take(StateKey key, Entry entry) {
         if (next == ids.length || entry.isAbsent()) return false;
-        int index = Arrays.binarySearch(ids, next, ids.length, entry.id(key));
+        long id = entry.id(key);
+        StateKey holder = store.keyOfId(id); // another key may have the same id
+        return (holder == null || holder.equals(key)) && takeId(id);
+    }
+
+    private boolean takeId(long id) {
+        int index = Arrays.binarySearch(ids, next, ids.length, id);
         if (index < 0 || taken.get(index)) return false;
         take(index);
         return true;

@@ -3,6 +3,8 @@ package dev.grapevine.state;
 import static dev.grapevine.state.StateCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +58,27 @@ class IdCollisionTest {
         put(BUSY);
 
         assertThat(newcomer().entries()).containsOnlyKeys(QUIET, BUSY);
+    }
+
+    /** Returns the keys that a peer is sent if these change between its request for all entries and the response. */
+    private List<StateKey> sentAfterChangesOf(StateKey... changed) {
+        long[] ids = Arrays.stream(store.ids.toArray()).sorted().toArray();
+        UnsentEntries unsent = new UnsentEntries(store, VersionVector.of(WRITER, 3), ids, List.of());
+        store.listener = (key, before, after) -> unsent.onReplaced(key, before);
+        for (StateKey key : changed) put(key);
+        List<StateKey> sent = new ArrayList<>();
+        while (!unsent.isEmpty()) if (unsent.poll() instanceof KeyedEntry item) sent.add(item.key());
+        return sent;
+    }
+
+    @Test
+    void bothEntriesAreSentThoughTheLaterChangesDuringTheTransfer() {
+        assertThat(sentAfterChangesOf(BUSY)).containsExactlyInAnyOrder(QUIET, BUSY);
+    }
+
+    @Test
+    void bothEntriesAreSentThoughBothChangeDuringTheTransfer() {
+        assertThat(sentAfterChangesOf(QUIET, BUSY)).containsExactlyInAnyOrder(QUIET, BUSY);
     }
 
     @Test
