@@ -193,9 +193,9 @@ final class PublisherLog {
         return incomplete.isEmpty() ? contiguousUpTo() : Math.min(contiguousUpTo(), incomplete.firstKey() - 1);
     }
 
-    /** Like {@link #completeUpTo}, but also ends before a batch from {@code first} on that is not here in full. */
-    long receivedFrom(long first) {
-        long last = completeUpTo();
+    /** Like {@link #completeUpTo}, but also ends at the limit, or before a batch from {@code first} on that is not here in full. */
+    long receivedFrom(long first, long limit) {
+        long last = Math.min(completeUpTo(), limit);
         long next = first;
         for (Retained batch : retained.tailMap(first).values()) {
             long number = batch.data.number();

@@ -195,7 +195,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             if (!log.isReliable() || log.retained.isEmpty()) continue;
             if (!log.publisher.origin().equals(context.self) && !adopted.test(log.key)) continue;
             for (Long first = log.retained.firstKey(); first != null && first <= log.completeUpTo(); ) {
-                long last = log.receivedFrom(first);
+                long last = log.receivedFrom(first, Long.MAX_VALUE);
                 if (last >= first) ranges.add(new SequenceRange(log.key, first, last));
                 first = log.retained.higherKey(Math.max(first, last));
             }
@@ -208,8 +208,9 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         PublisherLog log = context.logs.get(range.source());
         if (log == null) return;
         log.adoptedFrom = leaver;
-        for (PublisherLog.Retained batch : log.retained.tailMap(range.first()).values()) {
-            if (batch.data.number() <= range.last()) batch.isGivenUp = false; // the leaver has it
+        for (PublisherLog.Retained batch :
+                log.retained.subMap(range.first(), range.last() + 1).values()) {
+            batch.isGivenUp = false; // the leaver has it
             backfill.awaits(log, batch, TopicFilter.ALL);
         }
     }
@@ -217,7 +218,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     @Override
     public long heldUpTo(SequenceRange range) {
         PublisherLog log = context.logs.get(range.source());
-        return log == null ? 0 : log.receivedFrom(range.first());
+        return log == null ? 0 : log.receivedFrom(range.first(), range.last());
     }
 
     @Override

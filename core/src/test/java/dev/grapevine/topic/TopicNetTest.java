@@ -1049,6 +1049,29 @@ class TopicNetTest {
         }
     }
 
+    /**
+     * A leaver that has adopted a log has only its own of two topics that take turns, so it offers each batch as a range. The
+     * polled member must not look beyond each range: that costs the square of their number, and waits for what is not offered.
+     */
+    @Test
+    void aMemberConfirmsManyRangesAtOnceWithoutFetchingWhatIsBetweenThem() {
+        start(3);
+        BitSet own = new BitSet();
+        own.set(TopicFilter.bucket("a"));
+        for (int node = 1; node < 3; node++) net.submit(node, new TopicCommand.Subscribe(TopicFilter.of(own)));
+        for (int i = 0; i < 40; i++) {
+            publish(0, i % 2 == 0 ? "b" : "a", Guarantee.RELIABLE, new byte[3]);
+            net.run(SECOND / 4);
+        }
+        List<SequenceRange> ranges = net.node(1).rangesToDrain(adopted -> true);
+        assertThat(ranges).hasSizeGreaterThan(10);
+
+        for (SequenceRange range : ranges) {
+            net.node(2).adopt(range, net.address(1));
+            assertThat(net.node(2).heldUpTo(range)).isEqualTo(range.last());
+        }
+    }
+
     /** Polls a member for ten seconds, as a drain does. */
     private boolean isConfirmed(SequenceRange range, int leaver, int node) {
         for (int polls = 0; polls < 50; polls++) {
