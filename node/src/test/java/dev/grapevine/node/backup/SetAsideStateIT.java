@@ -101,8 +101,10 @@ class SetAsideStateIT {
     /** The node was away twice. It counted on from the cluster's value in between, so neither value includes the other. */
     @Test
     void anImportDoesNotDiscardTheEarlierValueOfACounterThatWasSetAsideTwice() throws IOException {
-        StateEvent.SetAside first = dropped(state -> state.counter("visits").add(1_000).join());
-        StateEvent.SetAside second = dropped(state -> state.counter("visits").add(7).join());
+        StateEvent.SetAside first =
+                dropped(state -> state.counter("visits").add(1_000).join());
+        StateEvent.SetAside second =
+                dropped(state -> state.counter("visits").add(7).join());
         try (Grapevine node = startAfter(first, second)) {
             StateBackup backup = node.state().backup();
 
