@@ -47,6 +47,9 @@ final class SlotOwnership {
 
     /** Applies the role and slots in a member's message header. */
     void onHeader(ClusterNode sender, Header header) {
+        // A node's current epoch never falls, and is at least its config epoch: a newer message on the other link
+        // has overtaken this one.
+        if (header.currentEpoch() < sender.configEpoch) return;
         sender.hasSentRole = true;
         if (header.master().isEmpty()) onMasterClaim(sender, header.slots(), header.configEpoch());
         else onReplicaHeader(sender, header);

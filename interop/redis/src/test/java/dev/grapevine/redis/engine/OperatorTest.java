@@ -115,6 +115,23 @@ class OperatorTest {
                         assertThat(event.evidence()).singleElement().asString().contains("paused writes"));
     }
 
+    /** Each pair of nodes has two links, so what a node sent as a replica can arrive after its promotion. */
+    @Test
+    void aHeaderThatThePromotionOvertookDoesNotUndoIt() {
+        BitSet slots = (BitSet) observer.context().cluster.find(A).slots.clone();
+        advance(100);
+        long outbound = observer.context().cluster.find(B).outbound.stream;
+        handle(new Input.StreamConnected(outbound));
+        receive(outbound, B, 7002, GossipType.PONG, slots, 2, 0);
+        assertThat(events(Kind.PROMOTED)).hasSize(1);
+        events.clear();
+
+        master = A;
+        receive(-2, B, 7002, GossipType.PING, slots, 1, 0);
+        assertThat(observer.context().cluster.find(B).slots).isEqualTo(slots);
+        assertThat(events).isEmpty();
+    }
+
     private static Message.Entry entry(String id, int port, int flags) {
         return new Message.Entry(id, 0, 0, "127.0.0.1", port, port + 10_000, flags, 0);
     }
