@@ -7,9 +7,11 @@ import dev.grapevine.serf.wire.SerfMessage;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +34,10 @@ final class KeyManager {
 
     /** Sends a key query to all members on behalf of command {@code id}. */
     void broadcastQuery(long id, String name, Bytes key) {
-        int numNodes = 0;
+        Set<String> nodes = new LinkedHashSet<>();
         for (MemberTable.Entry entry : context.members.all())
-            if (entry.status == MemberStatus.ALIVE || entry.status == MemberStatus.LEAVING) numNodes++;
-        ResponseCollector collector = new ResponseCollector(id, numNodes);
+            if (entry.status == MemberStatus.ALIVE || entry.status == MemberStatus.LEAVING) nodes.add(entry.name);
+        ResponseCollector collector = new ResponseCollector(id, nodes);
         SerfCommand.Query query = SerfCommand.Query.toAll(name, new SerfMessage.KeyRequest(key).encode());
         // A node that misses a new key is cut off as soon as the key is used, so resend the query directly to every
         // node that has not responded.
@@ -50,19 +52,20 @@ final class KeyManager {
     /** Collects the responses to one key query. */
     private final class ResponseCollector implements QueryHandler.Listener {
         private final long id;
-        private final int numNodes;
+        private final Set<String> nodes; // the members at the start, and any other that responds
         private final Map<String, String> messages = new LinkedHashMap<>();
         private final Map<String, Integer> keys = new LinkedHashMap<>();
         private int numResp;
         private int numErr;
 
-        ResponseCollector(long id, int numNodes) {
+        ResponseCollector(long id, Set<String> nodes) {
             this.id = id;
-            this.numNodes = numNodes;
+            this.nodes = nodes;
         }
 
         @Override
         public void onResponse(QueryKey key, String from, @Nullable Bytes payload) {
+            nodes.add(from);
             numResp++;
             SerfMessage.KeyResponse response = decode(payload);
             if (response == null) {
@@ -74,13 +77,14 @@ final class KeyManager {
                 if (response.keys() != null)
                     for (String encodedKey : response.keys()) keys.merge(encodedKey, 1, Integer::sum);
             }
-            if (numResp < numNodes) return;
+            if (numResp < nodes.size()) return;
             context.queries.cancel(key);
             onDone(key);
         }
 
         @Override
         public void onDone(QueryKey key) {
+            int numNodes = nodes.size();
             String error = null;
             if (numErr > 0) error = numErr + "/" + numNodes + " nodes reported failure";
             else if (numResp != numNodes) error = numResp + "/" + numNodes + " nodes reported success";

@@ -390,6 +390,29 @@ class ClusterTest {
                         result -> assertThat(result.numResp()).isEqualTo(10));
     }
 
+    /** The newcomer's response makes ten, as many as there were members, while one of those still lacks the key. */
+    @Test
+    void aMemberThatJoinsDuringAKeyQueryDoesNotStandInForOneThatMissedIt() {
+        Bytes first = Bytes.hex("000102030405060708090a0b0c0d0e0f");
+        TestCluster cluster = new TestCluster(14);
+        for (int i = 1; i <= 11; i++)
+            cluster.add(TestCluster.settings("n" + i, TestCluster.address(i)).keys(List.of(first)));
+        for (Member member : cluster.members.subList(1, 10)) cluster.join(member, cluster.members.get(0));
+        cluster.run(10 * SECOND);
+        Member partitioned = cluster.members.get(4);
+        cluster.partition(partitioned::equals);
+        Member operator = cluster.members.get(7);
+        Member newcomer = cluster.members.get(10);
+        long id = cluster.command(operator, new SerfCommand.InstallKey(Bytes.hex("101112131415161718191a1b1c1d1e1f")));
+        cluster.join(newcomer, operator);
+        cluster.run(1500 * TestCluster.MILLI); // gossip has finished by then
+        assertThat(newcomer.eventsOf(SerfEvent.KeyringChanged.class)).hasSize(1);
+        cluster.heal();
+        cluster.run(SECOND);
+        assertThat(partitioned.eventsOf(SerfEvent.KeyringChanged.class)).hasSize(1);
+        assertThat(operator.results.get(id)).isEqualTo(new SerfCommand.KeyResult(Map.of(), 11, 0, 11, Map.of(), null));
+    }
+
     @Test
     void anEventTooLargeForAPacketReachesAllNodes() {
         TestCluster cluster = new TestCluster(17);
