@@ -14,7 +14,9 @@ import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.types.Versions;
 import dev.grapevine.serf.wire.SerfMessage;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -32,6 +34,7 @@ final class SerfContext {
     final BroadcastQueue queryQueue;
     final BroadcastQueue eventQueue;
     final List<BroadcastQueue> queues; // highest priority first
+    final Set<Long> openCommands = new LinkedHashSet<>(); // neither completed nor rejected yet
     private long nowNanos;
     private long startEpochMillis; // wall-clock time at which the machine started
 
@@ -144,10 +147,12 @@ final class SerfContext {
     }
 
     void complete(long id, Object result) {
+        openCommands.remove(id);
         effects.add(new Effect.Complete(id, result));
     }
 
     void reject(long id, RejectionReason reason, String message) {
+        openCommands.remove(id);
         effects.add(new Effect.Reject(id, reason, message));
     }
 

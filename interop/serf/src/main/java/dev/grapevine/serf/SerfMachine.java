@@ -9,6 +9,7 @@ import dev.grapevine.internal.CommandRejectedException;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.TagCodec;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class SerfMachine implements Machine {
     private static final long REAP_NANOS = 15_000_000_000L;
     private static final long QUEUE_CHECK_NANOS = 30_000_000_000L;
+    private static final String HAS_LEFT = "this node has left or was stopped";
 
     private final SerfContext context;
     private Map<String, String> tags;
@@ -59,13 +61,14 @@ public final class SerfMachine implements Machine {
         context.begin(nowNanos, effects);
         if (context.leaveCoordinator.hasLeft()) {
             if (input instanceof Input.CommandReceived(long id, SerfCommand command) && !handleReadOnly(id, command))
-                context.reject(id, RejectionReason.CLOSED, "this node has left or was stopped");
+                context.reject(id, RejectionReason.CLOSED, HAS_LEFT);
             return;
         }
         if (!started) start();
         if (input instanceof Input.CommandReceived commanded) {
             if (!(commanded.command() instanceof SerfCommand command))
                 throw new IllegalArgumentException("unsupported command: " + commanded.command());
+            context.openCommands.add(commanded.id());
             onCommand(commanded.id(), command);
         } else if (input instanceof Input.Resolved(String host, int port, var addresses))
             context.joiner.onResolved(host, port, addresses);
@@ -73,6 +76,9 @@ public final class SerfMachine implements Machine {
         tick();
         context.memberlist.expediteGossip();
         context.snapshotter.scheduleClockWrite();
+        // No timer or response is handled after the leave, so nothing else would end these commands.
+        if (context.leaveCoordinator.hasLeft())
+            for (long id : List.copyOf(context.openCommands)) context.reject(id, RejectionReason.CLOSED, HAS_LEFT);
     }
 
     @Override

@@ -121,6 +121,25 @@ class ClusterTest {
         assertThat(leaver.rejections).containsKey(tags);
     }
 
+    /** A join hangs on a node that is cut off, another waits behind it, and a key query waits for that node too. */
+    @Test
+    void commandsThatAreUnfinishedWhenTheNodeHasLeftAreRejected() {
+        TestCluster cluster = new TestCluster(15);
+        cluster.grow(12);
+        cluster.run(10 * SECOND);
+        Member leaver = cluster.members.get(1);
+        Member partitioned = cluster.members.get(2);
+        cluster.partition(partitioned::equals);
+        SerfCommand join = new SerfCommand.Join(List.of(partitioned.address.toString()), false);
+        long running = cluster.command(leaver, join);
+        long queued = cluster.command(leaver, join);
+        long keys = cluster.command(leaver, new SerfCommand.ListKeys());
+        long leave = cluster.command(leaver, new SerfCommand.Leave());
+        cluster.run(30 * SECOND);
+        assertThat(leaver.results).containsKey(leave);
+        assertThat(leaver.rejections).containsOnlyKeys(running, queued, keys);
+    }
+
     @Test
     void aNodeThatLeavesIsSeenLeftByAllAndNeverFailed() {
         TestCluster cluster = new TestCluster(11);
