@@ -2,6 +2,7 @@ package dev.grapevine.agent.api;
 
 import dev.grapevine.agent.catalog.BlockingQueryIndex;
 import dev.grapevine.agent.http.Response;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,10 @@ import org.jspecify.annotations.Nullable;
 final class Answers {
     private static final int MAX_QUERIES = 20_000; // twice the connections; beyond, an index may move without a change
     private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 32; // beyond, a response is rendered again
+    // Some answers change without notice: an order by round-trip time, a key that came and went while the listener was
+    // far behind,
+    // or a member that is first heard of as failed.
+    private static final Duration MAX_AGE = Duration.ofMinutes(1);
 
     /** Renders an answer. */
     interface Query {
@@ -44,6 +49,7 @@ final class Answers {
     }
 
     private final BlockingQueryIndex indexes;
+    private final Duration maxAge;
     private final LinkedHashMap<Long, Entry> entries =
             new LinkedHashMap<>(16, 0.75f, true); // LRU; guarded by this, like the rest
     private final LinkedHashMap<Entry, Answer> cached = new LinkedHashMap<>(16, 0.75f, true);
@@ -51,7 +57,17 @@ final class Answers {
     private long evictedIndex;
 
     Answers(BlockingQueryIndex indexes) {
+        this(indexes, MAX_AGE);
+    }
+
+    Answers(BlockingQueryIndex indexes, Duration maxAge) {
         this.indexes = indexes;
+        this.maxAge = maxAge;
+    }
+
+    /** Returns for how long an answer may be used if nothing tells of a change. */
+    long maxAgeNanos() {
+        return maxAge.toNanos();
     }
 
     /**

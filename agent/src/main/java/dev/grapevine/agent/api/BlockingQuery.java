@@ -20,8 +20,6 @@ final class BlockingQuery {
             Set.of("index", "wait", "token", "dc", "stale", "max_stale", "consistent", "cached");
     private static final Duration DEFAULT_WAIT = Duration.ofMinutes(5);
     private static final Duration MAX_WAIT = Duration.ofMinutes(10);
-    // Some answers change without notice, such as an order by round-trip time.
-    private static final Duration MAX_ANSWER_AGE = Duration.ofMinutes(1);
 
     private BlockingQuery() {}
 
@@ -57,22 +55,23 @@ final class BlockingQuery {
         if (!catalog.isReady()) {
             Answers.Rendered unused = query.run(); // fail with a 503 now rather than after the wait
         }
-        long sinceNanos = System.nanoTime() - MAX_ANSWER_AGE.toNanos();
         Answers.Answer answer = null;
         long firstIndex = 0;
         boolean isWaiting = known != 0;
         while (isWaiting) {
-            answer = answers.get(resource, id, sinceNanos, formatted);
+            answer = answers.get(resource, id, System.nanoTime() - answers.maxAgeNanos(), formatted);
             if (firstIndex == 0) firstIndex = answer.index();
             // A change also ends the wait if the client's index is too high, as it may be from another agent.
             if (answer.index() != firstIndex || Long.compareUnsigned(firstIndex, known) > 0) break;
             long version = answer.version();
+            long untilNanos = deadline + Math.min(0, answer.nanos() + answers.maxAgeNanos() - deadline);
             answer = null; // a waiter must not keep a response on the heap
-            isWaiting = await(catalog, request, resource, version, deadline);
+            isWaiting = isConnectedAfterWait(catalog, request, resource, version, untilNanos)
+                    && deadline - System.nanoTime() > 0;
         }
         boolean isConfirmed = consistency.beforeRead();
         // Listeners tell of a change a moment later. A waiter will hear of it, but other reads must not miss it.
-        if (known == 0 || isConfirmed) sinceNanos = System.nanoTime();
+        long sinceNanos = System.nanoTime() - (known == 0 || isConfirmed ? 0 : answers.maxAgeNanos());
         if (answer == null || isConfirmed) answer = answers.get(resource, id, sinceNanos, formatted);
         return withHeaders(answer.response(), answer.index(), catalog, isConfirmed);
     }
@@ -88,9 +87,15 @@ final class BlockingQuery {
      */
     static boolean await(Catalog catalog, Request request, String resource, long version, long deadlineNanos)
             throws InterruptedException {
-        Duration remaining = Duration.ofNanos(deadlineNanos - System.nanoTime());
-        return request.whileConnected(() -> catalog.index().await(resource, version, remaining))
+        return isConnectedAfterWait(catalog, request, resource, version, deadlineNanos)
                 && deadlineNanos - System.nanoTime() > 0;
+    }
+
+    private static boolean isConnectedAfterWait(
+            Catalog catalog, Request request, String resource, long version, long untilNanos)
+            throws InterruptedException {
+        Duration remaining = Duration.ofNanos(untilNanos - System.nanoTime());
+        return request.whileConnected(() -> catalog.index().await(resource, version, remaining));
     }
 
     private static Response withHeaders(Response response, long index, Catalog catalog, boolean isConfirmed) {
