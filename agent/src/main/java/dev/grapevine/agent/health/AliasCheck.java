@@ -20,7 +20,10 @@ final class AliasCheck {
         Host host = catalog.host(node).orElse(null);
         if (host == null) return new CheckResult(Health.CRITICAL, "unknown node " + node);
         if (!host.isLive()) return new CheckResult(Health.CRITICAL, "node " + node + " has failed");
+        boolean isLocal = host.name().equals(catalog.node().name());
         List<Check> checks = new ArrayList<>(host.checks());
+        // Aliases would keep each other critical forever. One of this node counts for all its services anyway.
+        if (isLocal) checks.removeIf(check -> check.type().equals(CheckType.ALIAS.label()));
         if (!serviceId.isEmpty()) {
             Optional<Service> service = catalog.servicesOf(host).stream()
                     .filter(candidate -> candidate.id().equals(serviceId))
@@ -29,8 +32,7 @@ final class AliasCheck {
             checks.addAll(service.get().checks());
         }
         // An alias that counted itself would stay critical forever.
-        if (host.name().equals(catalog.node().name()))
-            checks.removeIf(check -> check.id().equals(alias.id()));
+        if (isLocal) checks.removeIf(check -> check.id().equals(alias.id()));
         return checks.stream()
                 .filter(check -> check.health() != Health.PASSING)
                 .max(Comparator.comparing(Check::health))
