@@ -146,7 +146,7 @@ public final class NodeMachine implements Machine {
         if (settings.transport().dialsTls())
             membership.setHandshakes(new Handshakes(
                     transport::handshakeEndNanos, transport::lastHandshakeEndNanos, Transport.HANDSHAKE_TIMEOUT_NANOS));
-        storedPeers = new StoredPeers(settings.knownPeers(), membership);
+        storedPeers = new StoredPeers(settings, membership);
         protocols = new ProtocolDispatcher(settings, random);
         management = new ManagementServer(settings, membership, transport);
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);

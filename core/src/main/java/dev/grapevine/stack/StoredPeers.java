@@ -14,21 +14,25 @@ import java.util.Set;
  * whether it is in a minority. So the list grows at once, but shrinks only to a majority that has lasted.
  */
 final class StoredPeers {
-    private static final int MAX_PEERS = 256;
+    // Enough to join through. Without persisted state nothing relies on their number, and big simulations need the
+    // memory.
+    private static final int MAX_PEERS_WITHOUT_STATE = 256;
     private static final long BATCH_NANOS = 1_000_000_000L; // so that a burst of changes is one write
     // Until then, a scale-in may be the beginning of a stop of all members, which will all come back.
     private static final long SHRINK_DELAY_NANOS = 60_000_000_000L;
     private static final long NEVER = Long.MAX_VALUE;
 
     private final Membership membership;
+    private final int maxPeers;
     private List<KnownPeer> peers;
     private long version; // of the member list at the last update
     private int fewestNames; // that it has had since it became shorter than the stored list
     private long updateNanos = NEVER;
     private long shrinkNanos = NEVER;
 
-    StoredPeers(List<KnownPeer> peers, Membership membership) {
-        this.peers = peers;
+    StoredPeers(NodeSettings settings, Membership membership) {
+        peers = settings.knownPeers();
+        maxPeers = settings.protocols().persistState() ? Integer.MAX_VALUE : MAX_PEERS_WITHOUT_STATE;
         this.membership = membership;
     }
 
@@ -76,7 +80,7 @@ final class StoredPeers {
         List<KnownPeer> listed = new ArrayList<>();
         String self = membership.self().name();
         for (Member member : membership.members()) {
-            if (listed.size() >= MAX_PEERS) break;
+            if (listed.size() >= maxPeers) break;
             if (member.status() != Status.LEFT && !member.name().equals(self)) listed.addAll(KnownPeer.of(member));
         }
         return listed;

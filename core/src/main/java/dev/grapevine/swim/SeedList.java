@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.internal.Backoff;
 import dev.grapevine.protocol.MemberHashes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -55,6 +56,7 @@ final class SeedList {
     private static final int MAX_BACKOFF_FACTOR_STARTING = 2;
     // A seed that has rejected this node counts as running for ten more attempts.
     private static final int MISMATCH_RETRIES = 10 * MAX_BACKOFF_FACTOR_STARTING;
+    private static final int MAX_CONTACTED_PEERS = 256; // a restarted cluster must not send a join from each to each
     static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
     static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
 
@@ -244,10 +246,12 @@ final class SeedList {
                 : "";
     }
 
-    /** Adds members that this node knew earlier. They are tried until it is in a cluster. */
+    /** Adds members that this node knew earlier. They, or a sample of many, are tried until it is in a cluster. */
     void addKnownPeers(List<KnownPeer> peers, long delayNanos) {
         knownPeers.addAll(peers);
-        for (KnownPeer peer : peers) {
+        List<KnownPeer> contacted = new ArrayList<>(peers);
+        if (contacted.size() > MAX_CONTACTED_PEERS) Collections.shuffle(contacted, context.random);
+        for (KnownPeer peer : contacted.subList(0, Math.min(contacted.size(), MAX_CONTACTED_PEERS))) {
             Address address = peer.address();
             Seed seed = new Seed(false, new SeedName(address.host(), address.port(), List.of(address)));
             if (!peer.name().isEmpty()) seed.receiver = MemberHashes.nameTag(peer.name());

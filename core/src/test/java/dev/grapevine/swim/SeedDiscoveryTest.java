@@ -102,6 +102,21 @@ class SeedDiscoveryTest {
     }
 
     @Test
+    void aNodeAwaitsAllItsEarlierPeersButContactsOnlyASample() {
+        node.handle(new Input.KnownPeers(IntStream.rangeClosed(1, 1_000)
+                .mapToObj(id -> new KnownPeer("n" + id, address(id)))
+                .toList()));
+        node.runFor(LAN.seedRetryNanos());
+
+        assertThat(node.membership.awaitedPeers()).hasSize(1_000);
+        assertThat(IntStream.rangeClosed(1, 1_000)
+                        .filter(id ->
+                                !node.sentTo(address(id), Message.Join.class).isEmpty()))
+                .hasSize(256)
+                .anyMatch(id -> id > 900);
+    }
+
+    @Test
     void aSmallClusterContactsANewlyProvidedSeedAtOnce() {
         node.learnOf(member(1));
         node.command(provide(address(1).toString()));

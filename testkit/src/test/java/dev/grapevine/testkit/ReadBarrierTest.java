@@ -183,6 +183,21 @@ class ReadBarrierTest {
         assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("grapevine force-leave node-1 node-2");
     }
 
+    @GrapevineTest(nodes = 300, seeds = 1)
+    @Tag("slow")
+    void aNodeOfALargeClusterRemembersAllItsPeers(SimulatedCluster cluster, @TempDir Path folder) {
+        cluster.settings(
+                i -> i == 0 ? Grapevine.builder("node-0").dataDirectory(folder) : Grapevine.builder("node-" + i));
+        cluster.awaitJoined();
+        cluster.runFor(Duration.ofSeconds(2));
+
+        for (int i = 0; i < 300; i++) cluster.crash(i);
+        cluster.start(0);
+        cluster.runFor(Duration.ofMinutes(1));
+
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("and so on for 289 more");
+    }
+
     @GrapevineTest(nodes = 7, seeds = 1)
     void aMinorityDoesNotBecomeAMajorityByLeavingAndReturning(SimulatedCluster cluster, @TempDir Path folder) {
         runWithDisks(cluster, folder);
