@@ -102,6 +102,8 @@ public enum Limit {
     FOLLOWERS(64, 2, Effect.DELAYS),
     /** The full reconciliations that a member serves at once. Beyond it, it drops the oldest. */
     RECONCILIATION_SESSIONS(64, 2, Effect.DELAYS),
+    /** The ids that a member lists to ask for all other entries: 12 MB. It is sent the entries beyond them, too. */
+    LISTED_IDS(2_000_000, 2, Effect.DELAYS),
     /** The bytes after which a message of a full reconciliation takes no further entry. */
     RECONCILIATION_BATCH_BYTES(32_768, 2, Effect.DELAYS),
     /** The requests for acks of other members' writes that a member has yet to answer. */

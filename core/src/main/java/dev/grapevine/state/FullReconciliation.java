@@ -210,10 +210,19 @@ final class FullReconciliation {
         session.localOnly.addAll(keys(ended.localOnly()));
         boolean allOthers = ended.method() == Method.FEW;
         if (!allOthers) session.peerDigest = OptionalLong.of(ended.remoteDigest());
-        long[] requestedIds = allOthers ? ids.toArray() : ended.remoteOnly();
+        long[] requestedIds = allOthers ? listIds(session) : ended.remoteOnly();
         List<StateKey> changed = List.copyOf(session.changed); // after the comparison began
         request(session, allOthers ? Fetch.Scope.ALL_OTHERS : Fetch.Scope.LISTED, requestedIds, changed);
         session.deadlineNanos += uploadNanos(context.nowNanos - session.roundStartNanos);
+    }
+
+    /** Returns the ids that fit into a request. For the other keys, the peer sends what it has, as if they differed. */
+    private long[] listIds(InitiatorSession session) {
+        long[] all = ids.toArray();
+        if (!context.limits.isExceeded(Limit.LISTED_IDS, all.length)) return all;
+        int listed = context.limits.get(Limit.LISTED_IDS);
+        session.localOnly.addAll(keys(Arrays.copyOfRange(all, listed, all.length)));
+        return Arrays.copyOf(all, listed);
     }
 
     /** Returns the time to allow for the first request, whose ids take less than half the bytes of the comparison. */

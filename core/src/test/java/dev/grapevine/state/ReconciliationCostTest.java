@@ -2,12 +2,16 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import dev.grapevine.core.TestRuns;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -101,6 +105,32 @@ class ReconciliationCostTest {
                 setupMillis,
                 (System.nanoTime() - startNanos) / 1_000_000);
         assertThat(bytesPerItem).isLessThan(48);
+    }
+
+    /** The peer has replaced most entries and collected its tombstones. Not all ids of the stale replica fit into a message. */
+    @Test
+    void aReplicaWithMoreIdsThanItCanListCatchesUp() {
+        int entries = Integer.getInteger("grapevine.entries", 300);
+        Snapshot stale = snapshot(entries, false);
+        Origin writer = new Origin("n100", 1, true);
+        List<KeyedEntry> items = new ArrayList<>(stale.items().subList(0, entries / 3));
+        for (int i = 1; i <= entries; i++) {
+            Sibling sibling = new Sibling(writer, 1 + i, 0, Value.of(new byte[8]));
+            items.add(saved(key(entries + i), new Entry(VersionVector.of(writer, 1 + i), List.of(sibling))));
+        }
+        Snapshot current =
+                new Snapshot(items, stale.completed().with(writer, 1 + entries), VersionVector.of(writer, 1));
+        Limits limits = new Limits(Map.of(Limit.LISTED_IDS, Math.min(entries / 2, Limit.LISTED_IDS.defaultValue())));
+        StateCluster cluster = new StateCluster(
+                StateCluster.settings(INTERVAL).withLimits(limits), 1, List.of(store(current), store(stale)));
+        cluster.checkInvariants = false;
+        long crossings = Limit.LISTED_IDS.crossings();
+
+        assertThat(cluster.runUntilConverged(1200 * SECOND)).isNotNegative();
+
+        assertThat(Limit.LISTED_IDS.crossings()).isGreaterThan(crossings);
+        for (int node = 0; node < 2; node++)
+            assertThat(cluster.nodes[node].store().entries()).hasSameSizeAs(items);
     }
 
     /** Checks the reconciliation overhead, excluding entries and 32 bytes per exchange, averaged over seeds. */
