@@ -153,15 +153,16 @@ final class OutageTracker {
         Outage outage = outages.remove(member.name());
         if (outage != null && outage.generation == member.generation()) scheduleReminder(member, outage.sinceNanos);
         long outageNanos = 0;
+        long uptimeNanos = (context.node().epochMillis() - member.generation()) * 1_000_000;
         if (outage != null) outageNanos = context.nowNanos - outage.sinceNanos;
         else if (kind == Kind.JOINED && context.joinedNanos != Long.MAX_VALUE)
-            outageNanos = Math.min(
-                    context.nowNanos - context.joinedNanos,
-                    (context.node().epochMillis() - member.generation()) * 1_000_000);
+            outageNanos = Math.min(context.nowNanos - context.joinedNanos, uptimeNanos);
         // A process that has just started has no messages from before.
         boolean ranAllAlong =
                 outage == null ? outageNanos >= SAME_OUTAGE_WINDOW_NANOS : outage.generation == member.generation();
         if (ranAllAlong) onReunited(outageNanos);
+        // A member that is back as soon as it has started was down, and not behind a partition.
+        if (!ranAllAlong && uptimeNanos < SAME_OUTAGE_WINDOW_NANOS) return;
         if (outageNanos < context.settings.antiEntropyWindowNanos()) return;
         if (!member.name().equals(lastReturned) && context.nowNanos - lastReturnedNanos < SAME_OUTAGE_WINDOW_NANOS)
             onOutage(outageNanos);

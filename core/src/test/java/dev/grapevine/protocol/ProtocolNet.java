@@ -301,10 +301,14 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     /** Starts a new process of a node, even if the old one still runs. */
     public void restart(int index) {
+        restart(index, nodes.get(index).self.generation() + 1);
+    }
+
+    /** Like {@link #restart(int)}. The generation of a real process is the time of its start. */
+    public void restart(int index, long generation) {
         Node node = nodes.get(index);
         Member before = node.self;
-        node.self = new Member(
-                before.name(), before.generation() + 1, 0, Status.ALIVE, before.address(), before.tags(), 1, 1);
+        node.self = new Member(before.name(), generation, 0, Status.ALIVE, before.address(), before.tags(), 1, 1);
         node.machine = factory.create(node.self, node.random.split());
         node.clock = new WallClock();
         node.up = true;

@@ -337,6 +337,23 @@ class TopicNetTest {
         for (int node = 0; node < 3; node++) assertThat(lost(node)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @Tag("slow")
+    void membersThatRestartAfterADayCauseALossOnlyIfTheyRanBehindAPartition(boolean isPartitioned) {
+        start(4);
+        if (isPartitioned) {
+            net.partition(0, 0, 1, 1);
+            publish(2, "t", Guarantee.RELIABLE, new byte[3]);
+        } else for (int node = 2; node < 4; node++) net.crash(node);
+        net.run(30 * HOUR);
+        for (int node = 2; node < 4; node++) net.restart(node, net.context(0).epochMillis());
+        net.run(HOUR);
+        net.heal();
+        net.run(60 * SECOND);
+        for (int node = 0; node < 2; node++) assertThat(lost(node)).hasSize(isPartitioned ? 1 : 0);
+    }
+
     /** It is cut off for longer than nodes remember a publisher, and the others cannot know that it has published. */
     @ParameterizedTest
     @ValueSource(ints = {22, 30, 50})
