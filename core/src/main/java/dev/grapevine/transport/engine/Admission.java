@@ -19,6 +19,9 @@ public record Admission(List<String> allow, List<String> deny, String nameRule) 
     public static final String NAME = "{name}";
     public static final Admission ANY = new Admission(List.of(), List.of(), "");
 
+    // A subnet in CIDR notation, or a URI without its scheme.
+    private static final String SLASH_OUTSIDE_URI = "[\\p{XDigit}:]+/\\d+|[^:@]*/[^@]*";
+
     public Admission {
         allow = List.copyOf(allow);
         deny = List.copyOf(deny);
@@ -27,7 +30,8 @@ public record Admission(List<String> allow, List<String> deny, String nameRule) 
     /** A pattern that can never match would silently deny nobody. */
     public static List<String> checked(List<String> patterns) {
         for (String pattern : patterns)
-            if (!pattern.matches("(?i)(?!(DNS|URI|IP|email):|CN=)[\\p{Graph}&&[^,{}\"]]+"))
+            if (!pattern.matches("(?i)(?!(DNS|URI|IP|email):|CN=)[\\p{Graph}&&[^,{}\"]]+")
+                    || pattern.matches(SLASH_OUTSIDE_URI))
                 throw new IllegalArgumentException(
                         "\"" + pattern
                                 + "\" is not a subject alternative name like orders-1.example.org or spiffe://example.org/orders");

@@ -1,11 +1,13 @@
 package dev.grapevine.transport.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.grapevine.core.PeerIdentity;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AdmissionTest {
     @ParameterizedTest
@@ -30,5 +32,19 @@ class AdmissionTest {
                 .isEqualTo(matches ? null : Refusal.NOT_ALLOWED);
         assertThat(new Admission(none, List.of(pattern), "").check(peer, 0)).isEqualTo(matches ? Refusal.DENIED : null);
         assertThat(new Admission(none, none, pattern).check(peer, 0)).isEqualTo(matches ? null : Refusal.WRONG_NAME);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.1.0.0/16", "fd12:3456::/48", "example.org/orders", "*/orders"})
+    void aSubnetOrAUriWithoutItsSchemeIsRejectedBecauseItWouldDenyNobody(String pattern) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Admission.checked(List.of(pattern)))
+                .withMessageContaining(pattern);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.1.*", "fd12::1", "spiffe://example.org/16", "*://example.org/*", "a/b@example.org"})
+    void aPatternThatCanMatchIsAccepted(String pattern) {
+        assertThat(Admission.checked(List.of(pattern))).containsExactly(pattern);
     }
 }
