@@ -67,6 +67,7 @@ public final class Envelope {
     private static final int HELLO_HEADER_BYTES = 3;
     private static final int NONCE_BYTES = 12;
     private static final int KEY_CACHE_SIZE = 256;
+    private static final int MAX_RETAINED_BYTES = 2 << 20;
     private static final Binding[] BINDINGS = Binding.values();
 
     /** The AES key derived for one salt. */
@@ -350,8 +351,10 @@ public final class Envelope {
     }
 
     private boolean decrypt(ByteBuffer packet, int start, int length, SecretKey key, long boundTo) {
-        if (decrypted.length < length) {
-            decrypted = new byte[Math.max(2048, Integer.highestOneBit(length) << 1)];
+        // A large packet gets no spare room, and its buffer goes with the next packet: no memory limit counts it.
+        if (decrypted.length < length || decrypted.length > MAX_RETAINED_BYTES) {
+            int roundedUp = Math.clamp(2L * Integer.highestOneBit(length), 2048, MAX_RETAINED_BYTES);
+            decrypted = new byte[Math.max(length, roundedUp)];
             decryptedView = ByteBuffer.wrap(decrypted);
         }
         decryptedView.clear();

@@ -244,4 +244,19 @@ class EnvelopeTest {
         assertThatThrownBy(() -> receiver.body(packet, 78)).isInstanceOf(MalformedPacketException.class);
         assertThat(receiver.salt(packet)).isEqualTo(sender.salt());
     }
+
+    @Test
+    void aLargePacketTakesOnlyItsOwnSizeAndOnlyUntilTheNextPacket() {
+        Envelope sender = envelope(true);
+        Envelope receiver = envelope(true);
+        int bodyBytes = 4 << 20;
+        ByteBuffer large = ByteBuffer.allocate(bodyBytes + sender.overheadBytes());
+        sender.finishPacket(large.position(sender.headerBytes() + bodyBytes), 0);
+
+        ByteBuffer body = receiver.body(large.flip());
+        assertThat(body.remaining()).isEqualTo(bodyBytes);
+        assertThat(body.capacity()).isLessThanOrEqualTo(large.capacity());
+        assertThat(receiver.body(ByteBuffer.wrap(pack(sender, "ping"))).capacity())
+                .isLessThan(bodyBytes);
+    }
 }
