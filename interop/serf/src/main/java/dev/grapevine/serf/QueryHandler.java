@@ -44,12 +44,13 @@ final class QueryHandler {
     private final Map<QueryKey, OutboundQuery> outbound = new LinkedHashMap<>();
     private final Map<QueryKey, SerfMessage.Query> inbound = new LinkedHashMap<>();
     private final Set<QueryKey> responded = new LinkedHashSet<>();
-    private final EventWindow<Long> window = new EventWindow<>();
+    private final EventWindow<Long> window;
     private final Map<String, Re2> expressions = new LinkedHashMap<>();
     private final long minTime;
 
     QueryHandler(SerfContext context) {
         this.context = context;
+        this.window = new EventWindow<>(problem -> context.warn("the query buffer " + problem));
         long snapshotTime = context.settings.snapshot.queryClock();
         this.minTime = snapshotTime == 0 ? 0 : snapshotTime + 1;
     }
@@ -126,8 +127,9 @@ final class QueryHandler {
         if (!LamportClock.isValid(query.lTime())) return false;
         context.queryClock.witness(query.lTime());
         if (query.lTime() < minTime) return false;
-        if (!window.add(query.lTime(), context.queryClock.time(), query.id(), context.members.size())) return false;
-        boolean rebroadcast = (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0;
+        if (!window.add(query.lTime(), context.queryClock.time(), query.id(), Long.BYTES)) return false;
+        boolean rebroadcast = (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0
+                && !window.isFlooded(query.lTime(), context.members.size());
         if (!matchesFilters(query.filters())) return rebroadcast;
         context.snapshotter.onQuery(query.lTime());
         if ((query.flags() & SerfMessage.QUERY_FLAG_ACK) != 0)

@@ -19,13 +19,14 @@ final class UserEventHandler {
     private static final int MAX_STREAMS = 8;
 
     private final SerfContext context;
-    private final EventWindow<PushPullState.BufferedEvent> window = new EventWindow<>();
+    private final EventWindow<PushPullState.BufferedEvent> window;
     private final Deque<Runnable> pendingSends = new ArrayDeque<>();
     private int activeStreams;
     private long minTime;
 
     UserEventHandler(SerfContext context) {
         this.context = context;
+        this.window = new EventWindow<>(problem -> context.warn("the event buffer " + problem));
         long snapshotTime = context.settings.snapshot.eventClock();
         this.minTime = snapshotTime == 0 ? 0 : snapshotTime + 1;
     }
@@ -93,11 +94,12 @@ final class UserEventHandler {
         // Serf 0.9 omits an empty payload, so treat empty and absent as equal.
         Bytes payload = event.payload() == null || event.payload().size() == 0 ? null : event.payload();
         PushPullState.BufferedEvent buffered = new PushPullState.BufferedEvent(event.name(), payload);
-        if (!window.add(event.lTime(), context.eventClock.time(), buffered, context.members.size())) return false;
+        int bytes = event.name().getBytes(StandardCharsets.UTF_8).length + (payload == null ? 0 : payload.size());
+        if (!window.add(event.lTime(), context.eventClock.time(), buffered, bytes)) return false;
         context.snapshotter.onEvent(event.lTime());
         context.coalescer.onUserEvent(
                 new SerfEvent.UserEventReceived(event.lTime(), event.name(), event.payload(), event.cc()));
-        return true;
+        return !window.isFlooded(event.lTime(), context.members.size());
     }
 
     /** Returns the non-empty slots. Serf also sends the empty ones, which receivers do not need. */

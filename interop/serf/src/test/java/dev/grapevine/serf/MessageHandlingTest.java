@@ -23,6 +23,7 @@ import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.types.NodeAddress;
 import dev.grapevine.serf.types.Timings;
 import dev.grapevine.serf.types.Versions;
+import dev.grapevine.serf.wire.PushPullState;
 import dev.grapevine.serf.wire.SerfMessage;
 import dev.grapevine.serf.wire.TagCodec;
 import dev.grapevine.serf.wire.WireCoordinate;
@@ -464,7 +465,7 @@ class MessageHandlingTest {
 
     /** Cron makes each member send an event at the same moment, so all have the same Lamport time. */
     @ParameterizedTest
-    @CsvSource({"300, 300", "1100, 1024"})
+    @CsvSource({"300, 300", "1100, 1100"})
     void eventsThatAllMembersSendAtOnceAreDelivered(int members, int delivered) {
         for (int i = 0; i < members; i++) receive(alive("m" + i, 2 + i, 1));
         for (int i = 0; i < members; i++)
@@ -472,6 +473,38 @@ class MessageHandlingTest {
         assertThat(events)
                 .filteredOn(SerfEvent.UserEventReceived.class::isInstance)
                 .hasSize(delivered);
+    }
+
+    @Test
+    void aPeersStateIsMergedHoweverManyEventsShareALamportTime() {
+        List<PushPullState.BufferedEvent> burst = new ArrayList<>();
+        for (int i = 0; i < 1100; i++) burst.add(new PushPullState.BufferedEvent("done", Bytes.utf8("m" + i)));
+        Bytes state =
+                new PushPullState(1, 6, 1, Map.of(), List.of(), List.of(new PushPullState.Slot(5, burst))).encode();
+        StreamCodec streams = new StreamCodec(
+                new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), generator));
+        handle(new Input.StreamAccepted(-1, PEER));
+        handle(new Input.StreamBytes(
+                -1, streams.encode(new PushPull(false, List.of(), state), true).buffer()));
+        advance(SECOND);
+        assertThat(events)
+                .filteredOn(SerfEvent.UserEventReceived.class::isInstance)
+                .hasSize(1100);
+    }
+
+    @Test
+    void aFullEventBufferExpiresItsOldestTimesAndDeliversEachEventOnce() {
+        Bytes payload = Bytes.of(new byte[9000]);
+        for (int pass = 0; pass < 2; pass++)
+            for (int i = 0; i < 1500; i++)
+                receive(new Message.User(new SerfMessage.UserEvent(1 + i / 500, "e" + i, payload, false).encode()));
+        assertThat(events)
+                .filteredOn(SerfEvent.UserEventReceived.class::isInstance)
+                .hasSize(1500);
+        assertThat(events)
+                .filteredOn(event -> event instanceof SerfEvent.LogMessage log
+                        && log.toString().contains("below 2"))
+                .hasSize(1);
     }
 
     @Test

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Encodes records as MessagePack maps and decodes them again. The key of a component is its capitalized name, so
  * <b>component names are part of the wire format</b>. Keys are written in bytewise order, as Serf does; they may arrive
  * in any order, and unknown keys are skipped. A missing key yields zero or empty, or null for bytes, maps and lists of
- * non-records. In a list, an all-zero record is encoded as nil. {@link Signed}, {@link Unsigned} and {@link MaxEntries}
- * set the range of a component.
+ * non-records. In a list, an all-zero record is encoded as nil. {@link Signed} and {@link Unsigned} set the range of a
+ * component.
  */
 public final class RecordCodec {
     private static final ClassValue<Schema> SCHEMAS = new ClassValue<>() {
@@ -106,14 +106,11 @@ public final class RecordCodec {
         };
     }
 
-    /** Returns the width of an integer component in bits, {@link #SIGNED}, or the maximum size of a list component. */
+    /** Returns the width of an integer component in bits, or {@link #SIGNED}. */
     private static int limit(RecordComponent component) {
         if (component.isAnnotationPresent(Signed.class)) return SIGNED;
         Unsigned unsigned = component.getAnnotation(Unsigned.class);
         if (unsigned != null) return unsigned.value();
-        MaxEntries maxEntries = component.getAnnotation(MaxEntries.class);
-        if (maxEntries != null) return maxEntries.value();
-        if (component.getType() == List.class) return Integer.MAX_VALUE;
         return component.getType() == int.class ? 16 : 64;
     }
 
@@ -172,13 +169,12 @@ public final class RecordCodec {
         if (type == double.class || type == Double.class) return in.float64();
         if (!(type instanceof ParameterizedType generic)) return read((Class<?>) type, in);
         Type[] arguments = generic.getActualTypeArguments();
-        return isList(type) ? list(type, arguments[0], limit, in) : map(arguments[1], limit, in);
+        return isList(type) ? list(type, arguments[0], in) : map(arguments[1], limit, in);
     }
 
-    private static @Nullable Object list(Type type, Type elementType, int maxEntries, MsgPackReader in) {
+    private static @Nullable Object list(Type type, Type elementType, MsgPackReader in) {
         int count = in.list();
         if (count < 0) return defaultValue(type);
-        if (count > maxEntries) throw new MalformedMessageException("array too long: " + count, in.offset());
         List<Object> list = new ArrayList<>();
         for (; count > 0; count--) {
             Object element = read(elementType, SIGNED, in);

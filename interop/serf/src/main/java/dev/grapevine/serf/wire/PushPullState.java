@@ -1,6 +1,5 @@
 package dev.grapevine.serf.wire;
 
-import dev.grapevine.serf.msgpack.MaxEntries;
 import dev.grapevine.serf.types.Bytes;
 import java.util.List;
 import java.util.Map;
@@ -19,14 +18,9 @@ public record PushPullState(
         long queryLTime,
         Map<String, Long> statusLTimes,
         List<String> leftMembers,
-        @MaxEntries(PushPullState.MAX_EVENTS) List<Slot> events)
+        List<Slot> events)
         implements SerfMessage {
-    /** Twice the size of Serf's event buffer. Keeps a peer from making us allocate an object per byte it sends. */
-    public static final int MAX_EVENTS = 1024;
-
-    public record Slot(
-            long lTime,
-            @MaxEntries(PushPullState.MAX_EVENTS) List<BufferedEvent> events) {}
+    public record Slot(long lTime, List<BufferedEvent> events) {}
 
     public record BufferedEvent(String name, @Nullable Bytes payload) {}
 
