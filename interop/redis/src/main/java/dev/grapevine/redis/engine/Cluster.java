@@ -141,6 +141,7 @@ final class Cluster {
 
     /** Promotes a replica to master and marks it as a target for replica migration. */
     void setMaster(ClusterNode node) {
+        if (node.master != null) node.formerMaster = node.master.id;
         node.flags = node.flags & ~Flags.REPLICA | Flags.MASTER | Flags.MIGRATE_TO;
         detachFromMaster(node);
         dirty = true;

@@ -46,6 +46,7 @@ final class ClusterNode {
     @Nullable
     ClusterNode master;
 
+    String formerMaster = ""; // the id of its master before its last promotion
     boolean needsMeet;
     boolean needsClusterCheck; // a seed that gets MEET only if it belongs to the same cluster
     boolean isPaused; // for a manual failover

@@ -47,15 +47,26 @@ final class SlotOwnership {
 
     /** Applies the role and slots in a member's message header. */
     void onHeader(ClusterNode sender, Header header) {
-        // A node's current epoch never falls, and is at least its config epoch: a newer message on the other link
-        // has overtaken this one.
-        if (header.currentEpoch() < sender.configEpoch) return;
+        if (isOvertaken(sender, header)) return;
         sender.hasSentRole = true;
         if (header.master().isEmpty()) onMasterClaim(sender, header.slots(), header.configEpoch());
         else onReplicaHeader(sender, header);
         ClusterNode owner = sender.isMaster() ? sender : sender.master;
         if (owner == null || owner.slots.equals(header.slots())) sender.staleSlots = 0;
         else correctStaleClaim(sender, header);
+    }
+
+    /** Returns whether a newer message, on the sender's other link or from another node, has overtaken a header. */
+    private static boolean isOvertaken(ClusterNode sender, Header header) {
+        // A node's current epoch never falls, and is at least its config epoch.
+        if (header.currentEpoch() < sender.configEpoch) return true;
+        // A header from during an election has the new current epoch, but still gives the slots to the former master.
+        // A lower config epoch alone proves nothing: a node without slots may follow any master.
+        ClusterNode owner = sender.isMaster() ? sender : sender.master;
+        return owner != null
+                && owner.formerMaster.equals(header.master().isEmpty() ? sender.id : header.master())
+                && header.configEpoch() < owner.configEpoch
+                && header.slots().intersects(owner.slots);
     }
 
     /** Handles a node that reports itself as a master of {@code slots}. */

@@ -38,6 +38,7 @@ class OperatorTest {
     private long nowMillis;
     private List<Message.Entry> entries = List.of(); // the gossip in the next message
     private String master = ""; // the sender's master in the next message
+    private long currentEpoch; // in the next message, if it is above the config epoch
 
     OperatorTest() {
         handle(new Input.WallClock(1_700_000_000_000L));
@@ -60,7 +61,7 @@ class OperatorTest {
             long stream, String id, int port, GossipType type, BitSet slots, long epoch, int messageFlags) {
         Header header = new Header(
                 port,
-                epoch,
+                Math.max(currentEpoch, epoch),
                 epoch,
                 0,
                 id,
@@ -130,6 +131,42 @@ class OperatorTest {
         receive(-2, B, 7002, GossipType.PING, slots, 1, 0);
         assertThat(observer.context().cluster.find(B).slots).isEqualTo(slots);
         assertThat(events).isEmpty();
+    }
+
+    /** The candidate and the voters already have the epoch with which the candidate is then promoted. */
+    @Test
+    void headersFromDuringTheElectionDoNotUndoTheFailover() {
+        BitSet slots = (BitSet) observer.context().cluster.find(A).slots.clone();
+        currentEpoch = 2;
+        master = B;
+        receive(-1, A, 7001, GossipType.PING, slots, 2, 0);
+        assertThat(events(Kind.PROMOTED)).hasSize(1);
+        events.clear();
+
+        master = A;
+        receive(-2, B, 7002, GossipType.PING, slots, 1, 0);
+        assertThat(observer.context().cluster.find(B).slots).isEqualTo(slots);
+        advance(100);
+        long outbound = observer.context().cluster.find(A).outbound.stream;
+        handle(new Input.StreamConnected(outbound));
+        master = "";
+        receive(outbound, A, 7001, GossipType.PONG, slots, 1, 0);
+        assertThat(events(Kind.MASTER_CHANGED)).isEmpty();
+    }
+
+    @Test
+    void aPromotedNodeMayFollowItsFormerMasterForOtherSlots() {
+        BitSet slots = (BitSet) observer.context().cluster.find(A).slots.clone();
+        currentEpoch = 2;
+        receive(-2, B, 7002, GossipType.PING, slots, 2, 0);
+
+        BitSet others = new BitSet();
+        others.set(100);
+        master = A;
+        receive(-2, B, 7002, GossipType.PING, others, 1, 0);
+        assertThat(events(Kind.MASTER_CHANGED))
+                .extracting(ClusterEvent::message)
+                .containsExactly("127.0.0.1:7002 is now a replica of 127.0.0.1:7001");
     }
 
     private static Message.Entry entry(String id, int port, int flags) {
