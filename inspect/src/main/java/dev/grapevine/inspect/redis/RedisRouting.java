@@ -45,7 +45,10 @@ record RedisRouting(RedisTopology cluster, RedisTopology earlier, Condition.Buil
         for (RedisNodeLine seen : cluster.replyOf(server).nodes().values())
             if (seen.slots().intersects(differing)) owners.add(cluster.nameOf(seen.id()));
         // Clients that take their slot map from two masters which both claim a slot do not see each other's writes.
-        if (server.slots().intersects(differing) && !cluster.replyOf(server).isClusterDown())
+        // That takes a claim in both polls: a server that was silent or new in the earlier one differed in every slot.
+        BitSet claimed = (BitSet) server.slots().clone();
+        claimed.and(earlier.replyOf(server).self().map(RedisNodeLine::slots).orElseGet(BitSet::new));
+        if (claimed.intersects(differing) && !cluster.replyOf(server).isClusterDown())
             routing.down(server.name() + " serves slots that belong to another master");
         else routing.degraded("the servers disagree about who owns slots");
         warnings.add(server.name() + " sees " + differing.cardinality() + " slots with different owners: "
