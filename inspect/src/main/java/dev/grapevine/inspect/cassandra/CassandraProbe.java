@@ -7,9 +7,11 @@ import dev.grapevine.inspect.cassandra.CqlConnection.Consistency;
 import dev.grapevine.inspect.cassandra.CqlConnection.Outcome;
 import dev.grapevine.inspect.cassandra.CqlConnection.Query;
 import dev.grapevine.inspect.cassandra.CqlConnection.Response;
+import java.io.EOFException;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.ProtocolException;
+import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -25,6 +27,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -103,6 +106,11 @@ final class CassandraProbe {
             watchWriteQueues();
         } catch (ProtocolException | JacksonException e) {
             findings.add(new Finding(Subject.READS, Status.UNKNOWN, "a response is not understood: " + e.getMessage()));
+        } catch (EOFException | SocketException | SSLException e) {
+            // As when the node is restarted. Drivers turn to another node, just as if it had refused the connection.
+            findings.removeIf(finding -> finding.subject == Subject.CLIENTS);
+            findings.add(new Finding(
+                    Subject.CLIENTS, Status.DEGRADED, "CQL connections are lost: " + CassandraCql.describe(e)));
         } catch (IOException e) {
             findings.add(new Finding(Subject.READS, Status.DOWN, "queries fail: " + CassandraCql.describe(e)));
         }

@@ -8,6 +8,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -184,6 +185,8 @@ final class CqlConnection {
     private static Response error(DataInputStream body) throws IOException {
         int code = body.readInt();
         String message = text(body, body.readUnsignedShort());
+        // A node that stops answers every request like this until it has closed its connections.
+        if (message.equals("Server is shutting down")) throw new EOFException(message);
         // Cassandra uses the same codes when the replicas of system_auth are unavailable.
         boolean isRejected = (code == BAD_CREDENTIALS || code >= FIRST_VALIDATION_ERROR)
                 && !message.contains("Unable to perform auth");

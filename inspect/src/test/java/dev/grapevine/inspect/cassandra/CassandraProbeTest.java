@@ -12,6 +12,7 @@ import dev.grapevine.cassandra.VersionedValue;
 import dev.grapevine.core.Address;
 import dev.grapevine.inspect.ClusterHealth.Status;
 import dev.grapevine.inspect.Condition;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -56,6 +57,34 @@ class CassandraProbeTest {
             assertThat(readsWithoutPermissionFor(keyspace).status())
                     .as(keyspace)
                     .isEqualTo(Status.HEALTHY);
+    }
+
+    @Test
+    void aNodeThatClosesItsConnectionsIsNoOutage() throws Exception {
+        assertOnlyClientsAreDegraded(new byte[0]);
+    }
+
+    @Test
+    void aNodeThatSaysItIsShuttingDownIsNoOutage() throws Exception {
+        String message = "Server is shutting down";
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        DataOutputStream frame = new DataOutputStream(bytes);
+        frame.write(new byte[] {(byte) 0x84, 0, 0, 0, 0}); // an error on the first stream
+        frame.writeInt(6 + message.length());
+        frame.writeInt(0x1001); // Overloaded
+        frame.writeUTF(message);
+        assertOnlyClientsAreDegraded(bytes.toByteArray());
+    }
+
+    private static void assertOnlyClientsAreDegraded(byte[] responses) throws Exception {
+        CqlConnection connection = new CqlConnection(new ByteArrayInputStream(responses), new ByteArrayOutputStream());
+        CassandraProbe.Result result =
+                new CassandraProbe(connection, NODE, new CassandraPlacement(List.of(NODE))).run(null);
+
+        assertThat(result.findings()).singleElement().satisfies(finding -> {
+            assertThat(finding.subject()).isEqualTo(CassandraProbe.Subject.CLIENTS);
+            assertThat(finding.status()).isEqualTo(Status.DEGRADED);
+        });
     }
 
     private static Condition readsWithoutPermissionFor(String keyspace) throws Exception {
