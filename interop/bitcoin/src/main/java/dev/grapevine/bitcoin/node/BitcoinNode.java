@@ -14,6 +14,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.ListenerCalls;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import java.io.IOException;
@@ -90,8 +91,7 @@ public final class BitcoinNode implements AutoCloseable {
     }
 
     private void onEvent(Event event) {
-        if (event instanceof BitcoinEvent published)
-            for (Consumer<? super BitcoinEvent> listener : listeners) listener.accept(published);
+        if (event instanceof BitcoinEvent published) ListenerCalls.deliver(published, listeners);
     }
 
     /** Returns the state of the chain, the mempool and the peers. */

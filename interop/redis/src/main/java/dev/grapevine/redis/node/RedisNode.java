@@ -16,6 +16,7 @@ import dev.grapevine.redis.engine.SeedChecked;
 import dev.grapevine.redis.engine.Slots;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.ListenerCalls;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.store.DirectoryLock;
@@ -240,7 +241,7 @@ public final class RedisNode implements AutoCloseable {
         if (!(event instanceof RedisEvent published)) return;
         if (published instanceof RedisEvent.ClusterEvent clusterEvent
                 && clusterEvent.kind() == RedisEvent.Kind.ACCEPTED) accepted.countDown();
-        for (Consumer<? super RedisEvent> listener : listeners) listener.accept(published);
+        ListenerCalls.deliver(published, listeners);
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.ListenerCalls;
 import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.QueryKey;
@@ -252,13 +253,12 @@ public final class SerfNode implements AutoCloseable {
                 // only of interest to listeners
             }
         }
-        for (Consumer<? super SerfEvent> listener : listeners) listener.accept(published);
+        ListenerCalls.deliver(published, listeners);
         List<MembershipEvent> translated = new ArrayList<>(1);
         synchronized (adapter) {
             adapter.translate(published, translated::add);
         }
-        for (MembershipEvent event : translated)
-            for (Consumer<? super MembershipEvent> listener : membershipListeners) listener.accept(event);
+        for (MembershipEvent event : translated) ListenerCalls.deliver(event, membershipListeners);
     }
 
     private Optional<SerfQuery> running(QueryKey key) {

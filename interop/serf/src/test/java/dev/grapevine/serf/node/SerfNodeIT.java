@@ -54,6 +54,21 @@ class SerfNodeIT {
     }
 
     @Test
+    void aListenerThatThrowsDoesNotHideTheEventFromOthers() throws Exception {
+        BlockingQueue<SerfEvent.UserEventReceived> events = new LinkedBlockingQueue<>();
+        try (SerfNode node = node("alone").start()) {
+            node.onUserEvent("first", event -> {
+                throw new IllegalStateException("a bug in the application");
+            });
+            node.onUserEvent("first", events::add);
+            node.onUserEvent("second", events::add);
+            node.sendUserEvent("first", Bytes.EMPTY).join();
+            node.sendUserEvent("second", Bytes.EMPTY).join();
+            assertThat(next(events).name()).isEqualTo("first");
+        }
+    }
+
+    @Test
     void eventsQueriesAndLeavesReachTheOtherNode() throws Exception {
         BlockingQueue<SerfEvent.MembersChanged> changes = new LinkedBlockingQueue<>();
         BlockingQueue<SerfEvent.UserEventReceived> events = new LinkedBlockingQueue<>();
