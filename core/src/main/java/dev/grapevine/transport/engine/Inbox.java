@@ -86,13 +86,15 @@ final class Inbox {
 
     /** Handles a packet of a pooled or accepted connection. */
     boolean onConnection(ByteBuffer body, Stream stream, PooledConnection connection, ConnectionPool pool) {
+        int bodyBytes = body.remaining();
         List<TypedMessage> messages = decode(body, stream.remote);
         if (messages == null) return false;
         Address claimed = claimedSender(messages);
         if (claimed != null) connection.onSender(claimed);
         if (!messages.isEmpty() && messages.getFirst().message() instanceof StreamAck(long bytes)) {
             connection.onAck(bytes);
-            if (messages.size() == 1) return true;
+            // The list lacks the messages of a newer version, whose sender waits for an ack all the same.
+            if (messages.size() == 1 && messages.getFirst().sizeBytes() == bodyBytes) return true;
         }
         connection.onData();
         Address peer = connection.peer();

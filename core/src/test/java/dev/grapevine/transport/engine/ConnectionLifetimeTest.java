@@ -107,4 +107,15 @@ class ConnectionLifetimeTest {
         net.run(2 * SECOND);
         assertThat(a.failures).containsExactly(b.address());
     }
+
+    @Test
+    void aMessageOfANewerVersionIsAckedAlsoIfItSharesItsPacketWithAnAck() {
+        Encoded unknown = new Encoded(new byte[] {(byte) 200});
+        b.onMessage = from -> b.transport.send(from.sender(), Transport.MESSAGE_TYPE, unknown, RELIABLE);
+        a.send(b, 10, RELIABLE);
+        net.run(2 * PooledConnection.STALL_TIMEOUTS * TIMEOUT);
+
+        assertThat(b.failures).isEmpty();
+        assertThat(b.effects(Effect.CloseStream.class)).isEmpty();
+    }
 }
