@@ -74,11 +74,11 @@ final class GrapevineSessionRepository
         // Not if the session has timed out meanwhile, and by its present timeout.
         if (!(store.find(read.id()) instanceof SessionStore.Stored current) || current.accessedMillis() == 0) return;
         if (millis <= current.accessedMillis() || !needsTouch(current, millis)) return;
-        touch(current, millis);
+        var unused = touch(current, millis);
     }
 
-    private void touch(SessionStore.Stored current, long millis) {
-        var unused = store.touch(
+    private CompletableFuture<WriteResult> touch(SessionStore.Stored current, long millis) {
+        return store.touch(
                 current.key(),
                 millis,
                 current.accessedMillis(),
@@ -182,7 +182,7 @@ final class GrapevineSessionRepository
     /** Until all instances had a new timeout, a parallel request could replace the time of access with one that expires by the old. */
     private void renewExpiry(String id) {
         if (!(store.find(id) instanceof SessionStore.Stored current) || current.accessedMillis() == 0) return;
-        touch(current, current.accessedMillis());
+        staleness.awaitVisible(BoundedStaleness.join(touch(current, current.accessedMillis())));
     }
 
     /** The requests for one page need not each replicate their time. */

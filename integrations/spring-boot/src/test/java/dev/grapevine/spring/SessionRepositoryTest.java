@@ -764,6 +764,16 @@ class SessionRepositoryTest {
         assertThat(ids).allMatch(shop.apply(0)::has);
     }
 
+    /** The renewal of the expiry is the last write of such a request. A crash after the response must not lose it. */
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void allThatALongerTimeoutWritesIsReplicatedWhenItsRequestEnds(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String id = shop.apply(0).logIn("ann");
+        shop.apply(0).request(id, session -> session.setMaxInactiveInterval(Duration.ofHours(1)));
+        assertThat(cluster.node(1).state().status().digest())
+                .isEqualTo(cluster.node(0).state().status().digest());
+    }
+
     @GrapevineTest(nodes = 2, seeds = 1)
     void aSlowRequestThatIsSavedTwiceShortensNoSession(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
