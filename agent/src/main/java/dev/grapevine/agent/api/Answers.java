@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 final class Answers {
     private static final int MAX_QUERIES = 20_000; // twice the connections; beyond, an index may move without a change
     private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 32; // beyond, a response is rendered again
-    // Some answers change without notice: an order by round-trip time, a key that came and went while the listener was
-    // far behind, or a member that is first heard of as failed.
+    // Some answers change without notice: an order by round-trip time, or a key that came and went while the listener
+    // was far behind.
     private static final Duration MAX_AGE = Duration.ofMinutes(1);
 
     /** Renders an answer. */

@@ -76,7 +76,7 @@ final class GrapevineEndpoints {
         return BlockingQuery.run(
                 catalog,
                 request,
-                Catalog.NODES,
+                Catalog.MEMBERS,
                 () -> Response.json(
                         request.has("rtt")
                                 ? membersWithRtt()

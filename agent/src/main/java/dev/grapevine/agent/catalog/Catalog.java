@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -42,6 +43,10 @@ public final class Catalog implements CatalogView {
     public static final String NODES = "/nodes";
     public static final String CHECKS = "/checks";
 
+    /** The resource for the hosts together with the names of their services. */
+    public static final String MEMBERS = "/members";
+
+    private static final Duration COMPARE_INTERVAL = Duration.ofMillis(250);
     private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(5);
 
     private final Grapevine node;
@@ -55,6 +60,8 @@ public final class Catalog implements CatalogView {
     private final List<Consumer<String>> serviceListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<String>> hostListeners = new CopyOnWriteArrayList<>();
     private final Map<String, List<Object>> registrations = new HashMap<>(); // guarded by itself
+    private final Map<String, Member> reported = new ConcurrentHashMap<>(); // by name, as the listeners know them
+    private List<Member> compared; // confined to the periodic task once that has started
     private volatile boolean ready;
     private volatile @Nullable String syncError; // null until the first attempt has failed
 
@@ -79,20 +86,30 @@ public final class Catalog implements CatalogView {
         external = new ExternalHosts(node, this::notifyHostListeners, this::onServiceChanged);
         node.services().onChange(this::onServiceChanged);
         node.services().onNodeChecks(this::notifyHostListeners);
-        node.onMember(change -> notifyHostListeners(change.member().name()));
+        compared = node.members();
+        for (Member member : compared) reported.put(member.name(), member);
+        node.onMember(change -> {
+            reported.put(change.member().name(), change.member());
+            notifyHostListeners(change.member().name());
+        });
         onService(service -> {
             index.markChanged(serviceResource(service));
             index.markChanged(CHECKS);
-            if (updateRegistrations(service)) index.markChanged(SERVICES);
+            if (updateRegistrations(service)) {
+                index.markChanged(SERVICES);
+                index.markChanged(MEMBERS);
+            }
         });
         onHost(host -> {
             index.markChanged(hostResource(host));
             index.markChanged(NODES);
+            index.markChanged(MEMBERS);
             index.markChanged(CHECKS);
         });
         zones = new NearestZones(node, () -> serviceNames().forEach(name -> index.markChanged(serviceResource(name))));
         external.start();
         serviceNames().forEach(this::updateRegistrations); // no event tells of those that exist already
+        node.every(COMPARE_INTERVAL, this::compareMembers);
         sync();
     }
 
@@ -157,6 +174,19 @@ public final class Catalog implements CatalogView {
 
     private void notifyHostListeners(String host) {
         for (Consumer<String> listener : hostListeners) listener.accept(host);
+    }
+
+    /** Reports the changes that cause no event, such as a member that is first heard of as failed. */
+    private void compareMembers() {
+        List<Member> members = node.members();
+        if (members.equals(compared)) return;
+        compared = members;
+        reported.keySet().retainAll(members.stream().map(Member::name).collect(Collectors.toSet()));
+        for (Member member : members) {
+            if (member.equals(reported.put(member.name(), member))) continue;
+            onHostChanged(member.name());
+            for (Service hidden : external.servicesOf(member.name())) onServiceChanged(hidden.name());
+        }
     }
 
     private void onHostChanged(String host) {

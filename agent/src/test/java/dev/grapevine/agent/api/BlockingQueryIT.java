@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.Service;
 import dev.grapevine.agent.catalog.BlockingQueryIndex;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.catalog.Writes;
@@ -91,6 +92,41 @@ class BlockingQueryIT {
                 assertThat(next(known).statusCode()).isEqualTo(404);
             } finally {
                 resumed.complete(null);
+            }
+        }
+    }
+
+    @Test
+    void aWaiterForTheMembersLearnsOfTheirServices() throws Exception {
+        try (Grapevine a = Grapevine.builder("a").start();
+                ApiServer server = serve(Route.route(
+                        Route.Methods.GET, "/v1/members", new GrapevineEndpoints(catalogOf(a), "shop")::members))) {
+            HttpResponse<String> known = get(server.address() + "/v1/members");
+
+            a.services().register(Service.named("web")).join();
+
+            assertThat(next(known).body()).contains("web");
+        }
+    }
+
+    @Test
+    void aWaiterLearnsOfAFailedNode() throws Exception {
+        try (Grapevine a = Grapevine.builder("a")
+                        .probeInterval(Duration.ofMillis(100))
+                        .start();
+                Grapevine b = Grapevine.builder("b").start()) {
+            b.join(a.address().toString()).join();
+            Catalog catalog = catalogOf(a);
+            await().atMost(Duration.ofSeconds(30)).until(() -> catalog.isReady() && a.liveMembers() == 2);
+            CatalogEndpoints endpoints = new CatalogEndpoints(catalog, new Answers(catalog.index()), false);
+            try (ApiServer server =
+                    serve(Route.route(Route.Methods.GET, "/v1/health/state/<state>", endpoints::checksInState))) {
+                HttpResponse<String> known = get(server.address() + "/v1/health/state/critical");
+                assertThat(known.body()).doesNotContain("serfHealth");
+
+                b.kill();
+
+                assertThat(next(known).body()).contains("\"Node\":\"b\"", "serfHealth");
             }
         }
     }
