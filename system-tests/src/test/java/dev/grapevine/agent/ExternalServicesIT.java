@@ -209,6 +209,21 @@ class ExternalServicesIT {
         agents.awaitBody(restarted, "/v1/catalog/services", "{}");
     }
 
+    /** A tool such as Terraform registers the same service more often than it may stay critical. */
+    @Test
+    void registeringAgainDoesNotRestartTheCriticalTime() throws Exception {
+        Agent a = agents.startReady("a", Map.of("checks.min-deregister-after", "0s"));
+        String registration = """
+                {'Node': 'rds', 'Address': 'rds.example', 'Service': {'Service': 'db'}, 'Check': {'Name': 'port', 'ServiceID': 'db',
+                 'Definition': {'TCP': '127.0.0.1:1', 'Interval': '1s', 'DeregisterCriticalServiceAfter': '1500ms'}}}""";
+        agents.put(a, REGISTER, registration);
+        await().atMost(TestAgents.TIMEOUT).pollInterval(Duration.ofMillis(300)).until(() -> {
+            boolean isGone = !agents.get(a, "/v1/catalog/services").body().contains("db");
+            if (!isGone) agents.put(a, REGISTER, registration);
+            return isGone;
+        });
+    }
+
     @Test
     void aMinorityDeregistersNothing() throws Exception {
         Map<String, Object> settings = Map.of("checks.min-deregister-after", "0s", "allow-management-writes", true);

@@ -195,4 +195,16 @@ class ZonesTest {
                         (zone, bytes) -> assertThat(cluster.node(0).metrics().get("zone_sent_bytes_" + zone))
                                 .isBetween(bytes * 9 / 10, bytes));
     }
+
+    @Test
+    void aRoundTripIsEstimatedBetweenNodesThatCannotExchangeAPacket() {
+        cluster.disconnect(1, 2);
+        cluster.link(Link.LAN.latency(new Latency.Matrix(new long[][] {
+            {10_000_000, 10_000_000, 10_000_000},
+            {10_000_000, 10_000_000, 10_000_000},
+            {10_000_000, 10_000_000, 10_000_000}
+        })));
+        cluster.runFor(ofSeconds(60));
+        assertThat(cluster.await(cluster.node(0).rtt("node-1", "node-2"))).isBetween(ofMillis(10), ofMillis(40));
+    }
 }
