@@ -146,6 +146,21 @@ class FeatureMetricsTest {
                 .containsExactly("s199");
     }
 
+    /** GrapevineServiceDown looks for a name that has critical instances and no others. */
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void healthyServicesDoNotHideAFailedOneBeyondTheLimit(SimulatedCluster cluster) {
+        Grapevine node = observed(cluster);
+        for (int i = 100; i < 200; i++) node.services().register(Service.named("s" + i));
+        node.services()
+                .register(Service.named("web")
+                        .with(new Service.Check("port", "Port", Service.Health.CRITICAL, "refused")));
+        cluster.runFor(ofSeconds(6));
+        assertThat(value("service.local.instances", "service_name", "web", "health", "critical"))
+                .isEqualTo(1);
+        assertThat(value("service.local.instances", "service_name", "web", "health", "passing"))
+                .isZero();
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     void limitersAndJobsBeyondTheLimitAreMergedToo(SimulatedCluster cluster) {
         Coordination group = Coordination.open(observed(cluster), "shop", RingOptions.exclusive(1));

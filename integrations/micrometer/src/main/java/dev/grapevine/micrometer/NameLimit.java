@@ -19,10 +19,18 @@ final class NameLimit {
     /** Returns the series that a sample counts for. */
     Series seriesOf(Sample sample) {
         Metric metric = sample.metric();
-        if (!metric.hasNameTag() || admits(metric, sample.tags().getFirst())) return new Series(metric, sample.tags());
+        if (!isLimited(metric) || admits(metric, sample.tags().getFirst())) return new Series(metric, sample.tags());
         List<String> tags = new ArrayList<>(sample.tags());
         tags.set(0, OTHER);
         return new Series(metric, tags);
+    }
+
+    /**
+     * An alert compares the local instances of a service across all nodes, so a healthy service would hide a failed one under a
+     * shared name. Their number is bounded by what this process has registered.
+     */
+    private static boolean isLimited(Metric metric) {
+        return metric.hasNameTag() && metric != Metric.SERVICE_LOCAL_INSTANCES;
     }
 
     private boolean admits(Metric metric, String name) {
