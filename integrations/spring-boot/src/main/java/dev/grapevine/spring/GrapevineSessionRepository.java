@@ -120,8 +120,9 @@ final class GrapevineSessionRepository
         staleness.awaitReadable();
         String key = store.lastKeyOf(id); // first, since a new session gets its key only when it is saved
         if (key == null) key = settings.unsavedIds().get(id);
-        if (key != null && store.hasRoot(key))
-            staleness.awaitVisible(BoundedStaleness.join(store.end(key, SessionStore.End.DELETED)));
+        if (key == null || !store.hasRoot(key)) return;
+        Duration left = store.keyOf(id) == null ? timeout : store.dataOf(id).timeout();
+        staleness.awaitVisible(BoundedStaleness.join(store.delete(key, left)));
     }
 
     @Override

@@ -46,6 +46,7 @@ final class SessionStore {
     private static final String KEY = "key/";
     private static final String ID = "id/";
     private static final String FORMER_ID = "former/";
+    private static final String DELETED_KEY = "deleted/";
     private static final int MAX_ID_CHARS = 80; // so that any id fits the 255 bytes of a map's key
     /** How long the attributes of an ended session stay for the listeners of its event; as in Spring Session's Redis store. */
     static final Duration LINGER = Duration.ofMinutes(5);
@@ -159,6 +160,7 @@ final class SessionStore {
     }
 
     End endOf(String key) {
+        if (roots.get(DELETED_KEY + key).isPresent()) return End.DELETED;
         List<Long> markers = accessed.get(key).values();
         return markers.isEmpty() || markers.contains(End.EXPIRED.marker()) ? End.EXPIRED : End.DELETED;
     }
@@ -212,6 +214,17 @@ final class SessionStore {
     CompletableFuture<WriteResult> end(String key, End end) {
         var unused = accessed.put(key, end.marker(), LINGER);
         return roots.remove(KEY + key);
+    }
+
+    /**
+     * Ends a session by a logout. An instance that is absent for longer than {@link #LINGER} misses the marker, so the reason is
+     * kept until the session would have expired anyway. Not if it has no timeout, since nothing of it may stay for good.
+     */
+    CompletableFuture<WriteResult> delete(String key, Duration timeout) {
+        if (timeout.isPositive() && timeout.compareTo(MAX_TIME_TO_LIVE) <= 0) {
+            var unused = roots.put(DELETED_KEY + key, "", timeout.plus(LINGER));
+        }
+        return end(key, End.DELETED);
     }
 
     /** Makes an {@linkplain #isOrphan orphan} idle. Its time of access never expires if its session had no timeout. */
@@ -279,7 +292,7 @@ final class SessionStore {
 
     private void report(String name, @Nullable String value, Watcher watcher) {
         String key = name.startsWith(KEY) ? name.substring(KEY.length()) : value;
-        if (key == null || name.startsWith(FORMER_ID)) return;
+        if (key == null || name.startsWith(FORMER_ID) || name.startsWith(DELETED_KEY)) return;
         if (name.startsWith(ID)) watcher.onId(name.substring(ID.length()), key);
         else if (value == null) watcher.onEnded(key);
         else watcher.onKey(key);

@@ -683,6 +683,31 @@ class SessionRepositoryTest {
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
+    void anInstanceThatWasCutOffForLongTellsALogoutFromAnExpiry(SimulatedCluster cluster) {
+        IntFunction<Shop> shop = deploy(cluster);
+        String idle = shop.apply(0).logIn("bob");
+        List<String> ids = new ArrayList<>();
+        for (int i = 0; i < 20; i++)
+            ids.add(shop.apply(0)
+                    .request(shop.apply(0).logIn("ann"), session -> session.setMaxInactiveInterval(ofMinutes(30))));
+        shop.apply(2).afterEvent = () -> cluster.runFor(ofMillis(200));
+        Fault cut = cluster.partition(2);
+        ids.forEach(shop.apply(0).sessions::deleteById);
+        cluster.runFor(ofMinutes(10));
+
+        heal(cluster, cut);
+        cluster.runFor(ofSeconds(30));
+
+        assertThat(shop.apply(2).events)
+                .filteredOn(event -> event.startsWith("SessionExpiredEvent"))
+                .map(event -> event.split(" ", -1)[1])
+                .containsExactly(idle);
+        assertThat(shop.apply(2).events)
+                .filteredOn(event -> event.startsWith("SessionDeletedEvent"))
+                .hasSameSizeAs(ids);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
     void anInstanceThatWasPausedOrCutOffEndsNoSessionThatIsInUse(SimulatedCluster cluster) {
         IntFunction<Shop> shop = deploy(cluster);
         String id = shop.apply(0).logIn("ann");
