@@ -3,7 +3,10 @@ package dev.grapevine.agent;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigList;
+import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
+import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
@@ -244,7 +247,8 @@ public final class Settings {
 
     List<String> getList(String name) {
         List<String> list = new ArrayList<>(config.getStringList(name));
-        list.removeIf(String::isBlank);
+        list.replaceAll(String::strip);
+        list.removeIf(String::isEmpty);
         return list;
     }
 
@@ -309,7 +313,13 @@ public final class Settings {
 
     Map<String, String> getMap(String name) {
         Map<String, String> map = new TreeMap<>();
-        config.getConfig(name).root().forEach((key, value) -> map.put(key, String.valueOf(value.unwrapped())));
+        Config entries = config.getConfig(name);
+        entries.root().forEach((key, value) -> {
+            if (value.valueType() == ConfigValueType.OBJECT || value.valueType() == ConfigValueType.LIST)
+                throw new IllegalArgumentException(name + "." + key + " must be text: put a name with dots in quotes");
+            // As written: the number 1.10 would become 1.1.
+            if (value.valueType() != ConfigValueType.NULL) map.put(key, entries.getString(ConfigUtil.joinPath(key)));
+        });
         return map;
     }
 
@@ -321,11 +331,25 @@ public final class Settings {
     List<Registration> services() {
         try {
             return config.getList("services").stream()
-                    .map(definition -> Json.convertStrictly(definition.unwrapped(), Registration.class))
+                    .map(definition -> Json.convertStrictly(asWritten(definition), Registration.class))
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("services: " + e.getMessage(), e);
         }
+    }
+
+    /** Unwraps a value, but keeps the text of a number that would print differently, such as the version 1.10. */
+    private static @Nullable Object asWritten(ConfigValue value) {
+        if (value instanceof ConfigList list)
+            return list.stream().map(Settings::asWritten).toList();
+        if (value instanceof ConfigObject object) {
+            Map<String, @Nullable Object> fields = new TreeMap<>();
+            object.forEach((key, field) -> fields.put(key, asWritten(field)));
+            return fields;
+        }
+        if (value.valueType() != ConfigValueType.NUMBER) return value.unwrapped();
+        String text = value.atKey("number").getString("number");
+        return text.equals(value.unwrapped().toString()) ? value.unwrapped() : text;
     }
 
     /** Returns the changed settings that need a restart, which is all but tags, services and logging. */

@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import dev.grapevine.Grapevine;
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.settings.Setting;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -99,5 +103,33 @@ class SettingsTest {
     void aVariableThatSetsNothingIsNamed(String variable, String value, int unknown) {
         assertThat(Settings.of(Map.of(), null, Map.of(variable, value)).unknownVariables())
                 .hasSize(unknown);
+    }
+
+    @Test
+    void aTagThatLooksLikeANumberIsKeptAsWritten(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("agent.conf"), """
+                tags { version = 1.10, rack = 007, "example.com/team" = shop }
+                services = [{ name = web, port = 80, tags = [2.0], meta { version = 1.10 } }]
+                """);
+        Settings settings = Settings.of(Map.of(), file, Map.of());
+        assertThat(settings.getMap("tags"))
+                .isEqualTo(Map.of("version", "1.10", "rack", "007", "example.com/team", "shop"));
+        assertThat(settings.services().getFirst().tags()).containsExactly("2.0");
+        assertThat(settings.services().getFirst().meta()).isEqualTo(Map.of("version", "1.10"));
+    }
+
+    @Test
+    void aTagWithAnUnquotedDotIsRejected(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("agent.conf"), "tags { app.name = shop }");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Settings.of(Map.of(), file, Map.of()))
+                .withMessageStartingWith("tags.app must be text");
+    }
+
+    @Test
+    void theSpacesInAListAreNotPartOfItsItems() {
+        assertThat(settings(Map.of("GRAPEVINE_HTTP_NAMES", "a.example, b.example"))
+                        .getList("http.names"))
+                .containsExactly("a.example", "b.example");
     }
 }
