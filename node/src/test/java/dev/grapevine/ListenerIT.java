@@ -7,6 +7,7 @@ import static dev.grapevine.Clusters.rumors;
 import static dev.grapevine.Clusters.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.Set;
@@ -14,6 +15,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -48,6 +51,38 @@ class ListenerIT {
             a.services().register(Service.named("web")).join();
             assertThat(changed.get(20, TimeUnit.SECONDS)).isEqualTo("web");
             slow.complete(null);
+        }
+    }
+
+    @Test
+    void aBusyListenerExecutorHidesNoService() {
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        try (ExecutorService onlyThread = Executors.newSingleThreadExecutor();
+                Grapevine a = local("a").executor(onlyThread).start();
+                Grapevine b = local("b").seeds(seed(a)).start()) {
+            onlyThread.execute(busy::join);
+            try {
+                assertThat(a.services().find("web")).isEmpty();
+                b.services().register(Service.named("web"));
+                await().until(() -> a.services().find("web").size() == 1);
+            } finally {
+                busy.complete(null);
+            }
+        }
+    }
+
+    @Test
+    void aSetupCallbackFindsTheServicesThatArriveDuringIt() {
+        try (Grapevine a = local("a").start()) {
+            a.services().register(Service.named("db")).join();
+            local("b")
+                    .seeds(seed(a))
+                    .start(b -> {
+                        b.services().register(Service.named("web"));
+                        b.initialSync().join();
+                        await().until(() -> b.services().find("db").size() == 1);
+                    })
+                    .close();
         }
     }
 

@@ -48,7 +48,7 @@ final class ListenerQueue implements ListenerRegistry.Queue {
 
     @Override
     public synchronized void open(Executor executor) {
-        this.executor = executor;
+        if (this.executor == null) this.executor = executor;
         schedule();
     }
 

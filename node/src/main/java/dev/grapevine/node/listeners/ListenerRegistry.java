@@ -32,7 +32,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
 
     /** The bounded queue of one listener, which it calls in order and one event at a time. */
     interface Queue {
-        /** Starts calling the listener. {@code executor} must neither block nor run a task on the calling thread. */
+        /** Starts calling the listener, unless it has started. {@code executor} must neither block nor run a task on the calling thread. */
         public void open(Executor executor);
 
         /** Stops calling the listener. */
@@ -171,12 +171,28 @@ public final class ListenerRegistry implements NodeHealth.Check {
     /** Adds a listener that loses nothing: if it falls behind, events with the same key are merged. */
     public <E extends Event> Subscription addCoalescing(
             Coalescing<E> coalescing, Predicate<? super E> filter, Consumer<? super E> listener) {
+        return add(subscriberOf(coalescing, filter, listener));
+    }
+
+    /**
+     * Like {@link #addCoalescing}, for a listener of this library. It runs on this executor from now on, so that neither the
+     * application's executor nor its setup callback can hold it up.
+     */
+    public <E extends Event> void addInternal(
+            Executor executor, Coalescing<E> coalescing, Predicate<? super E> filter, Consumer<? super E> listener) {
+        Subscriber subscriber = subscriberOf(coalescing, filter, listener);
+        subscriber.queue().open(executor);
+        add(subscriber);
+    }
+
+    private <E extends Event> Subscriber subscriberOf(
+            Coalescing<E> coalescing, Predicate<? super E> filter, Consumer<? super E> listener) {
         Class<E> type = coalescing.type();
-        return add(new Subscriber(
+        return new Subscriber(
                 type.getSimpleName(),
                 event -> type.isInstance(event) && filter.test(type.cast(event)),
                 new ListenerQueue(event -> listener.accept(type.cast(event)), coalescing, maxQueueBytes, limits),
-                event -> {}));
+                event -> {});
     }
 
     private synchronized Subscription add(Subscriber subscriber) {
