@@ -87,6 +87,21 @@ class ListenerIT {
     }
 
     @Test
+    void aCounterListenerOfTheSetupCallbackHearsOfWhatArrivedBeforeIt() throws Exception {
+        BlockingQueue<Long> heard = new LinkedBlockingQueue<>();
+        try (Grapevine a = local("a").start()) {
+            a.state().counter("visits").add(5).join();
+            try (Grapevine b = local("b").seeds(seed(a)).start(node -> {
+                node.initialSync().join();
+                node.state().counter("visits").onChange(heard::add);
+            })) {
+                assertThat(b.state().counter("visits").value()).isEqualTo(5);
+                assertThat(heard.poll(10, TimeUnit.SECONDS)).isEqualTo(5);
+            }
+        }
+    }
+
+    @Test
     void anErrorInOneListenerStopsNoOther() throws Exception {
         try (Grapevine a = local("a").start()) {
             AssertionError same = new AssertionError("a bug in two listeners");

@@ -219,6 +219,11 @@ public final class ListenerRegistry implements NodeHealth.Check {
         for (Subscriber subscriber : allSubscribers()) subscriber.queue().open(driver.listenerExecutor());
     }
 
+    /** Returns false while a new listener still gets the events since the start. */
+    public synchronized boolean isOpen() {
+        return driver != null;
+    }
+
     /** Queues an event for the listeners that want it. Never blocks or calls a listener. */
     public synchronized void publish(Event event) {
         if (driver == null && startupEvents.size() < MAX_STARTUP_EVENTS) startupEvents.add(event);

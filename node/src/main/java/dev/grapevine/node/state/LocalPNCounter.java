@@ -11,8 +11,9 @@ import dev.grapevine.state.StateKey;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** A view of one counter of the {@link Replica}. */
 final class LocalPNCounter implements PNCounter {
@@ -49,13 +50,15 @@ final class LocalPNCounter implements PNCounter {
     @Override
     public Subscription onChange(LongConsumer listener) {
         Objects.requireNonNull(listener, "listener must not be null");
-        AtomicLong last = new AtomicLong(value());
+        // A listener of the setup callback also hears of the changes before it, which the present value includes.
+        AtomicReference<@Nullable Long> last =
+                new AtomicReference<>(replica.listeners().isOpen() ? Long.valueOf(value()) : null);
         String namespace = Namespaces.counter(name);
         Coalescing<Changed> all = Coalescing.newest(Changed.class, change -> namespace);
         return replica.listeners()
                 .addCoalescing(all, change -> change.key().namespace().equals(namespace), change -> {
                     long now = value();
-                    if (last.getAndSet(now) != now) listener.accept(now);
+                    if (!Objects.equals(last.getAndSet(now), now)) listener.accept(now);
                 });
     }
 }
