@@ -179,6 +179,23 @@ class BackingStoreTest {
         assertThat(flushed).isCompletedExceptionally();
     }
 
+    @Test
+    void aFlushAfterARejectedWriteStillWaitsForTheEarlierOnes() {
+        cluster.partition(0);
+        flags(0).put("first", "");
+        cluster.runFor(ofMillis(10));
+        for (int i = 0; i < 40; i++) flags(0).put("k" + i, "x".repeat(500_000));
+        cluster.node(0).leave();
+        cluster.runFor(ofMillis(10));
+        CompletableFuture<WriteResult> late = flags(0).put("late", "");
+        cluster.runFor(ofMillis(10));
+        assertThat(late).isCompletedExceptionally();
+
+        cluster.await(cluster.node(0).state().flush());
+
+        assertThat(rows.keySet()).contains("k39");
+    }
+
     /** Only a reconciliation finds the writes beyond the 100,000 that may wait for the store, and none runs before the sync. */
     @Test
     @Tag("slow")

@@ -39,7 +39,7 @@ public final class WriteBuffer {
         @Nullable
         WaitingWrites open; // not taken yet
 
-        CompletableFuture<?> last = CompletableFuture.completedFuture(true); // done when the newest batch is
+        CompletableFuture<Object> last = CompletableFuture.completedFuture(true); // done when all batches are
 
         void add(long more) {
             long sum = bytes + more; // under the lock of the buffer
@@ -150,7 +150,6 @@ public final class WriteBuffer {
         CompletableFuture<WriteResult> result = batch.add(update);
         long startNanos = meters.start();
         CompletableFuture<Object> command = driver.commandLazily(() -> take(queue, batch));
-        queue.last = command; // and not the next stage, which runs the callers' code
         command.whenComplete((outcome, error) -> {
             synchronized (this) {
                 take(queue, batch); // a closed driver has not
@@ -160,6 +159,10 @@ public final class WriteBuffer {
             meters.stop(Metric.STATE_WRITE_WAIT, startNanos);
             batch.complete(outcome, error);
         });
+        // It must not follow the stage above, which runs the callers' code. A rejected batch ends before those that
+        // wait.
+        CompletableFuture<Object> earlier = queue.last;
+        queue.last = command.exceptionallyCompose(error -> earlier);
         return result;
     }
 
