@@ -356,8 +356,9 @@ public interface Grapevine extends AutoCloseable {
     /**
      * Leaves the cluster gracefully (see {@link #leave}) and releases the ports. Blocks for a few gossip rounds, at
      * most {@link Builder#drainTimeout} and four seconds, plus up to a minute while {@link Ring#onRevoked} listeners are
-     * running, and up to 20 s each for a data directory and a recording whose disk hangs. What could not be handed over
-     * is logged. Events published earlier are still delivered. Concurrent callers block too.
+     * running, up to 10 s for a backing store, and up to 20 s each for a data directory and a recording whose disk
+     * hangs. What could not be handed over is logged. Events published earlier are still delivered. Concurrent
+     * callers block too.
      *
      * <p>The nodes of a process share their threads. Closing the last one ends them all, and waits up to a second for those
      * that are still running the application's code.
