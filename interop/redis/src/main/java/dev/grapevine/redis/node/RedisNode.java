@@ -26,7 +26,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -198,8 +197,10 @@ public final class RedisNode implements AutoCloseable {
      * @throws IOException if no seed accepts this node, or the first one to respond belongs to another cluster
      */
     public void meet(List<String> seeds) throws IOException {
-        List<Address> targets = new ArrayList<>();
-        for (String seed : seeds) targets.add(RedisNodeBuilder.bus(seed));
+        meetAt(RedisNodeBuilder.buses(seeds));
+    }
+
+    void meetAt(List<Address> targets) throws IOException {
         long timeoutMillis = Math.max(MIN_MEET_TIMEOUT_MILLIS, settings.timeoutMillis() / 2);
         boolean hasCluster = members().size() > 1;
         seedChecked = new CompletableFuture<>();

@@ -8,6 +8,7 @@ import dev.grapevine.runtime.Sockets;
 import dev.grapevine.store.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -19,9 +20,12 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Builds a {@link RedisNode}. Not thread-safe. */
 public final class RedisNodeBuilder {
+    private static final Logger LOG = LoggerFactory.getLogger(RedisNodeBuilder.class);
     private static final int BUS_OFFSET = 10_000;
     private static final int MAX_PORT = 0xFFFF;
     private static final int DEFAULT_PORT = 6379;
@@ -60,7 +64,7 @@ public final class RedisNodeBuilder {
 
     /**
      * Sets the nodes to join: {@code host:port} with the client port, or {@code host:port@busPort} if the bus port is
-     * not 10,000 higher.
+     * not 10,000 higher. A seed whose name does not resolve is logged and skipped, unless none resolves.
      */
     public RedisNodeBuilder seeds(List<String> seeds) {
         this.seeds = List.copyOf(seeds);
@@ -104,10 +108,12 @@ public final class RedisNodeBuilder {
      *
      * @throws IOException if a port is in use, the directory is unusable or in use, no seed responds, or a seed belongs to
      *     another cluster than the directory
+     * @throws IllegalArgumentException if a seed is malformed
      */
     public RedisNode start() throws IOException {
+        List<Address> targets = buses(seeds);
         // IPv6 nodes cannot reach an IPv4-only socket.
-        for (String seed : seeds) if (bind.isWildcard() && bus(seed).v6()) bind = new Address(0, 0, bind.port(), true);
+        if (bind.isWildcard() && targets.stream().anyMatch(Address::v6)) bind = new Address(0, 0, bind.port(), true);
         DirectoryLock lock = dataDirectory == null ? null : DirectoryLock.acquire(dataDirectory);
         Sockets bus = null;
         RedisNode node;
@@ -120,7 +126,7 @@ public final class RedisNodeBuilder {
             throw e;
         }
         try {
-            if (!seeds.isEmpty()) node.meet(seeds);
+            if (!seeds.isEmpty()) node.meetAt(targets);
             return node;
         } catch (IOException | RuntimeException e) {
             node.close();
@@ -149,22 +155,47 @@ public final class RedisNodeBuilder {
         }
     }
 
-    /** Returns the bus address of a seed. */
-    static Address bus(String seed) throws IOException {
+    /**
+     * Returns the bus addresses of the seeds whose names resolve. The name of a server that is down often does not.
+     *
+     * @throws UnknownHostException if there are seeds, and none resolves
+     */
+    static List<Address> buses(List<String> seeds) throws UnknownHostException {
+        List<Address> buses = new ArrayList<>();
+        List<String> unresolved = new ArrayList<>();
+        for (String seed : seeds) {
+            try {
+                buses.add(bus(seed));
+            } catch (UnknownHostException e) {
+                unresolved.add(seed);
+            }
+        }
+        if (unresolved.isEmpty()) return buses;
+        if (buses.isEmpty()) throw new UnknownHostException("cannot resolve any of the seeds " + unresolved);
+        LOG.warn("cannot resolve the seeds {}; joining through the others", unresolved);
+        return buses;
+    }
+
+    private static Address bus(String seed) throws UnknownHostException {
         if (!seed.matches("[^@/]*(@\\d+)?")) // never repeated, since it may hold a password
         throw new IllegalArgumentException("give a seed as host:port, without a scheme, user or password");
         int at = seed.indexOf('@');
         String client = at < 0 ? seed : seed.substring(0, at);
         Address literal = Address.parse(client, DEFAULT_PORT);
-        if (literal == null) {
-            int colon = client.lastIndexOf(':');
-            String host = colon < 0 ? client : client.substring(0, colon);
-            int port = colon < 0 ? DEFAULT_PORT : Integer.parseInt(client.substring(colon + 1));
-            literal = Address.of(InetAddress.getByName(host).getAddress(), port);
-        }
-        int busPort = at < 0 ? literal.port() + BUS_OFFSET : Integer.parseInt(seed.substring(at + 1));
+        int colon = client.lastIndexOf(':');
+        int port = literal != null ? literal.port() : colon < 0 ? DEFAULT_PORT : port(client.substring(colon + 1));
+        int busPort = at < 0 ? port + BUS_OFFSET : port(seed.substring(at + 1));
         if (busPort > MAX_PORT)
             throw new IllegalArgumentException(seed + ": specify the bus port, as in 10.0.0.5:60000@61000");
-        return literal.withPort(busPort);
+        if (literal != null) return literal.withPort(busPort);
+        String host = colon < 0 ? client : client.substring(0, colon);
+        return Address.of(InetAddress.getByName(host).getAddress(), busPort);
+    }
+
+    // The text is not repeated, since what follows a colon may be a password.
+    private static int port(String text) {
+        if (!text.matches("\\d{1,5}") || Integer.parseInt(text) > MAX_PORT)
+            throw new IllegalArgumentException("give a seed as host:port, where a port is a number up to " + MAX_PORT);
+        return Integer.parseInt(text);
     }
 }

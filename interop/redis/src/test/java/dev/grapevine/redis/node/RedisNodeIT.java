@@ -101,6 +101,26 @@ class RedisNodeIT {
     }
 
     @Test
+    void joinsAlthoughOneSeedDoesNotResolve() throws Exception {
+        try (RedisNode first = node().start();
+                RedisNode second =
+                        node().seeds(List.of("gone.invalid:6379", seed(first))).start()) {
+            assertThat(second.members()).extracting(RedisMember::id).contains(first.id());
+        }
+        assertThatThrownBy(() -> RedisNode.join("gone.invalid:6379"))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("gone.invalid");
+    }
+
+    @Test
+    void explainsAnInvalidPortInASeed() {
+        for (String seed : List.of("localhost:redis", "127.0.0.1:", "gone.invalid:70000", "[::1]:1@99999999999"))
+            assertThatThrownBy(() -> RedisNode.join(seed))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining("a port is a number up to 65535");
+    }
+
+    @Test
     void reportsAnUnreachableSeed() throws Exception {
         int free;
         try (RedisNode gone = node().start()) {
