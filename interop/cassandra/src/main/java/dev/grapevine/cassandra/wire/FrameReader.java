@@ -21,7 +21,7 @@ public final class FrameReader {
     private final Framing framing;
     private final int maxMessageBytes;
     private ByteBuffer received = ByteBuffer.allocate(INITIAL_BUFFER_BYTES);
-    private final ByteArrayOutputStream large = new ByteArrayOutputStream();
+    private ByteArrayOutputStream large = new ByteArrayOutputStream();
     private long largeMissing; // bytes still expected for the large message
     private boolean largeCorrupt;
     private long corruptFrames;
@@ -134,7 +134,7 @@ public final class FrameReader {
     }
 
     private void resetLarge() {
-        large.reset();
+        large = new ByteArrayOutputStream(); // reset() would keep the array, which bufferedBytes() does not count
         largeCorrupt = false;
     }
 }
