@@ -121,6 +121,22 @@ class RpcServerIT {
         assertServes();
     }
 
+    @Test
+    void aHandlerRunsForAnEventWhoseNameHasANul() throws Exception {
+        AgentConfig config = new AgentConfig();
+        config.set("event_handlers", List.of("user=echo \"got $SERF_USER_EVENT\""));
+        CompletableFuture<String> output = new CompletableFuture<>();
+        agent.log().addMonitor((level, line) -> {
+            if (line.contains("script output")) output.complete(line);
+        });
+        try (ScriptRunner scripts = new ScriptRunner(agent.log(), timer, config)) {
+            scripts.start(agent);
+            agent.addHandler(scripts::offer);
+            agent.userEvent("deploy\0", null, false);
+            assertThat(output.get(10, TimeUnit.SECONDS)).endsWith("got deploy");
+        }
+    }
+
     /** It would wait for its input for ever. */
     @Test
     void aHandlerWhoseOutputGetsNoThreadIsKilledAndReported() throws Exception {

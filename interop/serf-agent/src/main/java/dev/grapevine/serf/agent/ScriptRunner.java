@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -62,7 +63,7 @@ final class ScriptRunner implements AutoCloseable {
     private void invoke(String script, SerfEvent event, SerfAgent agent) {
         try {
             ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", script).redirectErrorStream(true);
-            environment(builder.environment(), agent.self(), event);
+            builder.environment().putAll(environment(agent.self(), event));
             // The JDK closes the pipe of a process that exits, which would kill a daemon that the handler has started.
             List<Process> pipeline = ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder("cat")));
             Process process = pipeline.getFirst();
@@ -102,7 +103,8 @@ final class ScriptRunner implements AutoCloseable {
         });
     }
 
-    private static void environment(Map<String, String> variables, SerfMember self, SerfEvent event) {
+    private static Map<String, String> environment(SerfMember self, SerfEvent event) {
+        Map<String, String> variables = new LinkedHashMap<>();
         variables.put("SERF_EVENT", eventType(event));
         variables.put("SERF_SELF_NAME", self.name());
         variables.put("SERF_SELF_ROLE", self.tags().getOrDefault("role", ""));
@@ -125,6 +127,7 @@ final class ScriptRunner implements AutoCloseable {
         }
         // A peer may send NUL, which is not allowed in an environment variable.
         variables.replaceAll((key, value) -> value.replace("\0", ""));
+        return variables;
     }
 
     /** Returns a handler's standard input: one line per member, or the payload. */
