@@ -100,6 +100,9 @@ final class CompactBlocks {
         if (missing.isEmpty()) {
             finish(peer, partial);
         } else {
+            // The response for the previous block will be ignored, and the peer would time out for not delivering it.
+            if (peer.partial != null && peer.blocksInFlight.containsKey(peer.partial.entry))
+                context.sync.requestFullBlock(peer, peer.partial.entry);
             peer.partial = partial;
             context.send(peer, new Message.GetBlockTransactions(entry.hash(), missing));
         }

@@ -727,6 +727,32 @@ class BitcoinMachineTest {
     }
 
     @Test
+    void twoCompactBlocksInARowThatLackTransactionsBothArrive() {
+        Host node = node();
+        List<Block> blocks = Fixtures.chain(GENESIS, 0, 0, 2);
+        mine(node, blocks);
+        Transaction one = Fixtures.spend(blocks.get(0).transactions().getFirst(), 0, 1, 1_000);
+        Transaction other = Fixtures.spend(blocks.get(1).transactions().getFirst(), 0, 1, 1_000);
+        Block first = Fixtures.block(blocks.getLast().header(), 3, 0, List.of(one));
+        Block second = Fixtures.block(first.header(), 4, 0, List.of(other));
+        ScriptedPeer peer = scriptedPeer(0);
+        for (Block block : List.of(first, second)) {
+            var coinbase =
+                    new Message.PrefilledTransaction(0, block.transactions().getFirst());
+            send(peer, new Message.CompactBlock(block.header(), 5, List.of(1L), List.of(coinbase)));
+        }
+        // The peer responds to everything that it is asked.
+        send(peer, new Message.BlockTransactions(first.header().hash(), List.of(one)));
+        send(peer, new Message.BlockTransactions(second.header().hash(), List.of(other)));
+        for (Message.GetData request : peer.received(Message.GetData.class))
+            if (request.items().getFirst().hash().equals(first.header().hash()))
+                send(peer, new Message.BlockData(first));
+        run(20);
+        assertThat(status(node).height()).isEqualTo(4);
+        assertThat(peer.isOpen).isTrue();
+    }
+
+    @Test
     void aNewNodeOfALargeNetworkDoesNotClaimToHaveAllBlocks() {
         BitcoinContext context =
                 new BitcoinContext(BitcoinSettings.of(Network.MAIN, address(0)), new java.util.Random(1));
