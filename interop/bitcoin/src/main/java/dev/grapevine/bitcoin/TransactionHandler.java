@@ -108,16 +108,12 @@ final class TransactionHandler {
             context.mempool.removeWithDescendants(conflict);
             context.publish(new BitcoinEvent.Replaced(conflict.transaction.id(), transaction.id()));
         }
-        accept(transaction, fee, source);
-        return null;
-    }
-
-    private void accept(Transaction transaction, long fee, @Nullable Peer source) {
         Mempool.Entry entry = context.mempool.add(transaction, fee, context.now(), source);
-        if (!context.mempool.contains(entry)) return; // evicted at once: the mempool is full
+        if (!context.mempool.contains(entry)) return reject(transaction, source, "the mempool is full");
         context.propagation.onAccepted(entry);
         context.announcer.add(entry);
         orphans.takeChildren(transaction.id()).forEach(orphan -> offer(orphan.transaction(), orphan.source()));
+        return null;
     }
 
     private static long fee(Transaction transaction, List<@Nullable Output> spent) {

@@ -58,6 +58,15 @@ class RelayPolicyTest {
     }
 
     @Test
+    void sendFailsIfTheMempoolIsFullOfHigherFees() {
+        Host relay = net.node(settings -> settings.mempoolBytes(1_500));
+        net.mine(relay, BLOCKS.subList(0, 101));
+        assertThat(offer(relay, Fixtures.spend(coinbase(0), 0, 1, 2_000))).isEqualTo("accepted");
+        assertThat(offer(relay, Fixtures.spend(coinbase(1), 0, 1, 1_000))).isEqualTo("the mempool is full");
+        assertThat(net.status(relay).mempoolSize()).isEqualTo(1);
+    }
+
+    @Test
     void fetchesNoSegwitBlockFromAPeerWithoutWitnesses() {
         ScriptedPeer old = net.scriptedPeer(net.node(settings -> settings), Peer.NETWORK, 1);
         net.send(old, new Message.Headers(List.of(BLOCKS.getFirst().header())));
