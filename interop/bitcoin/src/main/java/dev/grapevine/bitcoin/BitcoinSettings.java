@@ -74,6 +74,7 @@ public final class BitcoinSettings {
 
     /** Limits the mempool size; 32 MiB by default. Transactions with the lowest fee rates are evicted. */
     public BitcoinSettings mempoolBytes(long bytes) {
+        if (bytes < 0) throw new IllegalArgumentException("mempoolBytes must not be negative: " + bytes);
         this.mempoolBytes = bytes;
         return this;
     }

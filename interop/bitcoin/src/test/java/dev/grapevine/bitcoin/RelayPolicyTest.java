@@ -2,7 +2,9 @@ package dev.grapevine.bitcoin;
 
 import static dev.grapevine.bitcoin.SimulatedNetwork.announcedTo;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.core.Address;
 import dev.grapevine.sim.Host;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,6 +66,12 @@ class RelayPolicyTest {
         assertThat(offer(relay, Fixtures.spend(coinbase(0), 0, 1, 2_000))).isEqualTo("accepted");
         assertThat(offer(relay, Fixtures.spend(coinbase(1), 0, 1, 1_000))).isEqualTo("the mempool is full");
         assertThat(net.status(relay).mempoolSize()).isEqualTo(1);
+    }
+
+    @Test
+    void rejectsANegativeMempoolLimit() {
+        BitcoinSettings settings = BitcoinSettings.of(Network.REGTEST, Address.loopback(0));
+        assertThatThrownBy(() -> settings.mempoolBytes(-1)).hasMessageContaining("mempoolBytes");
     }
 
     @Test
