@@ -66,6 +66,9 @@ import org.jspecify.annotations.Nullable;
  * A complete node: membership and the protocols above it, over the native wire format ({@code
  * docs/explanation/protocols/native.md}). A packet is fully decoded before any of its messages is handled, so a malformed packet is
  * only counted and changes nothing.
+ *
+ * <p>An exception, which is a bug, ends only the step that threw it. The other steps are owed to peers and protocols that
+ * would never learn of their loss, so the input is finished first, and {@link #handle} throws the exception at its end.
  */
 public final class NodeMachine implements Machine {
     /** The name of this kind of machine in recordings. */
@@ -164,7 +167,18 @@ public final class NodeMachine implements Machine {
         }
         transport.begin(nowNanos, effects, membership.self(), membership.liveMembers());
         context.begin(nowNanos, effects);
-        if (!transport.handle(input)) return; // early, because a flood of bad packets must cost little
+        try {
+            // Early, because a flood of bad packets must cost little.
+            if (!transport.handle(input)) return;
+            onInput(input, nowNanos);
+        } catch (RuntimeException e) {
+            context.onFailure(e);
+        }
+        finishInput(nowNanos);
+        if (context.failure != null) throw context.failure;
+    }
+
+    private void onInput(Input input, long nowNanos) {
         switch (input) {
             case Input.CommandReceived(long id, Command command) -> handleCommand(id, command);
             case Input.WallClock(long epochMillis) -> {
@@ -181,6 +195,9 @@ public final class NodeMachine implements Machine {
             case Input.Tick() -> tick();
             default -> {} // the transport has handled it
         }
+    }
+
+    private void finishInput(long nowNanos) {
         perform();
         if (stopped) return;
         protocols.flush(context);
@@ -471,7 +488,13 @@ public final class NodeMachine implements Machine {
 
     private void perform() {
         // The list may grow meanwhile, since protocols may cause more effects.
-        for (int i = 0; i < membershipEffects.size() && !stopped; i++) perform(membershipEffects.get(i));
+        for (int i = 0; i < membershipEffects.size() && !stopped; i++) {
+            try {
+                perform(membershipEffects.get(i));
+            } catch (RuntimeException e) {
+                context.onFailure(e);
+            }
+        }
         if (membershipEffects.size() > MAX_RETAINED_EFFECTS) membershipEffects = new ArrayList<>(); // free memory
         else membershipEffects.clear();
     }
@@ -552,10 +575,17 @@ public final class NodeMachine implements Machine {
         private long snapshotVersion = -1;
         private long snapshotNanos;
         private @Nullable TlsPeer sender;
+        private @Nullable RuntimeException failure; // the first of the current input
 
         void begin(long nowNanos, Effects effects) {
             this.nowNanos = nowNanos;
             this.effects = effects;
+            failure = null;
+        }
+
+        @Override
+        public void onFailure(RuntimeException e) {
+            if (failure == null) failure = e;
         }
 
         @Override

@@ -77,6 +77,9 @@ final class ProtocolDispatcher {
         void complete(long id, Object result);
 
         void reject(long id, RejectionReason reason, String message);
+
+        /** Keeps an exception until the current input is finished. */
+        void onFailure(RuntimeException e);
     }
 
     /** Passes inputs to one protocol, performs its effects, and caches its digest and deadline. */
@@ -123,7 +126,12 @@ final class ProtocolDispatcher {
             stale = true;
             nowNanos = node.nowNanos();
             List<Effect<M>> effects = new ArrayList<>(); // not reused: an effect may trigger a reentrant input
-            protocol.handle(input, node, effects);
+            try {
+                protocol.handle(input, node, effects);
+            } catch (RuntimeException e) {
+                if (input instanceof Input.CommandReceived) throw e; // this is how a command is rejected
+                node.onFailure(e);
+            }
             for (int i = 0; i < effects.size(); i++) {
                 switch (effects.get(i)) {
                     case Effect.Send<M>(Address to, M message, boolean isReliable) -> {

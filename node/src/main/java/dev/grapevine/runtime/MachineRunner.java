@@ -216,11 +216,14 @@ final class MachineRunner implements LoopHandler {
         Effects effects = loop.effects;
         counters.add(Counter.INPUTS, 1);
         try {
+            RuntimeException failure = null;
             try {
                 machine.handle(input, now - startNanos, effects);
             } catch (AssertionError e) {
                 onViolation.accept(e); // nothing that was decided in an impossible state may take effect
                 return;
+            } catch (RuntimeException e) {
+                failure = e; // the machine goes on, and counts on what it has sent, closed and stored so far
             }
             List<Effect> list = effects.list();
             for (int i = 0; i < list.size() && open; i++) {
@@ -230,6 +233,7 @@ final class MachineRunner implements LoopHandler {
                     onError(input, e); // the other effects must still be performed
                 }
             }
+            if (failure != null) onError(input, failure);
         } catch (Throwable e) {
             onError(input, e);
         } finally {

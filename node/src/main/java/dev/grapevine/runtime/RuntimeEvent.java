@@ -14,7 +14,7 @@ public sealed interface RuntimeEvent extends Event {
      */
     record EventsLost(long count) implements RuntimeEvent {}
 
-    /** The machine threw an exception, which is a bug. The input is dropped and the machine continues. */
+    /** The machine threw an exception, which is a bug. Its effects so far are performed, and it continues. */
     record MachineError(Throwable cause) implements RuntimeEvent {}
 
     /** A TLS handshake or record was rejected, by either side. */

@@ -422,6 +422,20 @@ class EventLoopIT {
     }
 
     @Test
+    void whatAMachineHasDecidedBeforeAnInternalErrorTakesEffect() throws Exception {
+        LinkedBlockingQueue<Event> events = new LinkedBlockingQueue<>();
+        ScriptedMachine machine = new ScriptedMachine((input, effects) -> {
+            if (input instanceof Input.CommandReceived) throw new IllegalStateException("a bug");
+        });
+        SocketDriver driver = loop.start(machine, Sockets.bind(Address.loopback(0)), settings(), events::add);
+        Event decided = new ScriptedMachine.Numbered(1);
+
+        assertThat(perform(driver, new Effect.Publish(decided))).isInstanceOf(Long.class);
+        assertThat(events.poll(10, TimeUnit.SECONDS)).isEqualTo(decided);
+        assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(RuntimeEvent.MachineError.class);
+    }
+
+    @Test
     void eventsComeInOrderAndAListenerMayCallBack() throws Exception {
         List<Event> events = new ArrayList<>();
         CountDownLatch all = new CountDownLatch(1_000);

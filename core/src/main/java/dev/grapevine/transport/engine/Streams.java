@@ -160,7 +160,15 @@ final class Streams {
         stream.receivedBytes += bytes.remaining();
         if (!context.mayBuffer(bytes.remaining())) trimBuffers();
         context.addIncompleteBytes(-stream.frames.bufferedBytes());
-        boolean isValid = receive(stream, bytes);
+        boolean isValid;
+        try {
+            isValid = receive(stream, bytes);
+        } catch (RuntimeException e) {
+            // The rest of the chunk is lost. Close now, since any further packet could carry an ack that covers it.
+            stream.frames = new FrameDecoder(0);
+            close(stream);
+            throw e;
+        }
         if (!isValid) stream.frames = new FrameDecoder(0);
         context.addIncompleteBytes(stream.frames.bufferedBytes());
         if (stream.frames.bufferedBytes() > 0) untrimmed.add(stream);

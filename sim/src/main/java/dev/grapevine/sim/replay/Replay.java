@@ -114,7 +114,7 @@ public final class Replay {
         }
         rewind(current.input());
         compare(current, thrown);
-        if (thrown != null) effects.clear();
+        if (thrown instanceof AssertionError) effects.clear(); // as the driver did
         if (state == State.RUNNING && thrown instanceof AssertionError violation)
             stop("input " + inputs + " violates an invariant, as it did when it was recorded: "
                     + violation.getMessage());
