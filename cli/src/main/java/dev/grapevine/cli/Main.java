@@ -171,6 +171,7 @@ public final class Main {
                 .registerConverter(Duration.class, new Numbers.DurationConverter())
                 .registerConverter(GossipMode.class, new DemoCommand.ExchangeConverter())
                 .setCaseInsensitiveEnumValuesAllowed(true)
+                .setExpandAtFiles(false) // a key or a value may begin with @
                 .setParameterExceptionHandler(errors)
                 .setExecutionExceptionHandler(errors);
     }

@@ -74,6 +74,18 @@ class BackupCommandsIT {
     }
 
     @Test
+    void aValueThatBeginsWithAnAtSignIsWrittenAsItIs() throws IOException {
+        String namesAFile = "@" + Files.writeString(directory.resolve("alice"), "secret");
+        try (Grapevine node = writable().start()) {
+            for (String value : List.of(namesAFile, "@@version")) {
+                cli(node, 0, "state put config owner " + value + " --force");
+                assertThat(node.state().lwwMap("config", Codec.STRING).get("owner"))
+                        .hasValue(value);
+            }
+        }
+    }
+
+    @Test
     void aMemberThatAllowsNoWritesTakesNoInput() {
         try (Grapevine node = Grapevine.builder("a").start()) {
             assertThat(cli(node, 1, "state put config mode blue")).contains("allow-management-writes");
