@@ -187,11 +187,6 @@ final class RunMetrics implements Observer {
         return totals;
     }
 
-    /** Returns whether there is a crash to detect. */
-    boolean hasCrashes() {
-        return !detectedBy.isEmpty();
-    }
-
     /** Returns the number of (crash, live member) pairs that are still undetected. */
     long undetected() {
         long undetected = 0;

@@ -380,11 +380,9 @@ public final class ScenarioRun {
         expectAtMost("idle-bytes", (bytesSent() - bytesBeforeLastMinute) / 60.0 / Math.max(1, up));
         expectAtMost("growth", days.growth());
         if (expect.has("memory-ratio")) checkMemoryRatio(expect.limit("memory-ratio"));
-        if (runMetrics.hasCrashes()) {
-            boolean allDetected = runMetrics.undetected() == 0;
-            expectWithin("detect-median", allDetected ? runMetrics.pairDetection.quantile(0.5) : -1);
-            expectWithin("detect-p999", allDetected ? runMetrics.pairDetection.quantile(0.999) : -1);
-        }
+        boolean allDetected = runMetrics.undetected() == 0;
+        expectWithin("detect-median", allDetected ? runMetrics.pairDetection.quantile(0.5) : -1);
+        expectWithin("detect-p999", allDetected ? runMetrics.pairDetection.quantile(0.999) : -1);
         expectAtMost("false-positives-by-healthy", runMetrics.falseByHealthy);
         expectAtMost("false-positives", runMetrics.falseByHealthy + runMetrics.falseByUnhealthy);
         expectAtMost("seed-share", seedShare);

@@ -182,6 +182,19 @@ class ScenarioTest {
         assertThat(result.metrics().get("detectionPairsSeconds")).asString().contains("count=36");
     }
 
+    @Test
+    void theDetectionOfACrashIsJudgedAlthoughTheHostReturns() throws IOException {
+        String source = file("""
+                nodes = 4
+                duration = 20s
+                faults = [{ kind = crash, at = 5s, for = 10s }]
+                expect { detect-median = 1ms }
+                """);
+        assertThat(new ScenarioRun(Scenario.read(source, 1, Map.of())).run().violations())
+                .extracting(Violation::invariant)
+                .containsExactly("detect-median");
+    }
+
     /** A joining node fails if its only seed is permanently unreachable, and succeeds if it has several. */
     @ParameterizedTest
     @CsvSource({"1, false", "3, true"})
