@@ -172,8 +172,7 @@ final class RunMetrics implements Observer {
     /** Records the time to full detection of each crash that all live members detected. */
     void finish() {
         lastDetectionNanos.forEach((host, atNanos) -> {
-            if (undetected(detectedBy.getOrDefault(host, new BitSet())) == 0)
-                fullDetection.add(atNanos - crashedAt.getOrDefault(host, 0L));
+            if (undetected(host) == 0) fullDetection.add(atNanos - crashedAt.getOrDefault(host, 0L));
         });
     }
 
@@ -190,13 +189,21 @@ final class RunMetrics implements Observer {
     /** Returns the number of (crash, live member) pairs that are still undetected. */
     long undetected() {
         long undetected = 0;
-        for (BitSet detectors : detectedBy.values()) undetected += undetected(detectors);
+        for (int crashed : detectedBy.keySet()) undetected += undetected(crashed);
         return undetected;
     }
 
-    private long undetected(BitSet detectors) {
+    /** A node that has left, joined later or belongs to another cluster has nothing to detect. */
+    private long undetected(int crashed) {
+        BitSet detectors = detectedBy.getOrDefault(crashed, new BitSet());
+        String name = NodeFactory.name(crashed);
         return sim.hosts().stream()
                 .filter(host -> host.isUp() && !detectors.get(host.index()))
+                .filter(host -> NodeFactory.view(host) instanceof MembershipView node
+                        && !node.isLeaving()
+                        && node.members().stream()
+                                .anyMatch(member ->
+                                        member.isLive() && member.name().equals(name)))
                 .count();
     }
 

@@ -195,6 +195,20 @@ class ScenarioTest {
                 .containsExactly("detect-median");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "clusters = 2, faults = [{ kind = crash, at = 5s }]",
+                "faults = [{ kind = crash, at = 5s }, { kind = join, at = 15s }]",
+                "faults = [{ kind = leave, at = 2s, hosts = 2 }, { kind = crash, at = 10s }]"
+            })
+    void aNodeThatDoesNotCountOnACrashedOneHasNothingToDetect(String situation) throws IOException {
+        String source = file("nodes = 6, duration = 25s, expect { detect-p999 = 10s }, " + situation);
+        ScenarioResult result = new ScenarioRun(Scenario.read(source, 1, Map.of())).run();
+        assertThat(result.violations()).isEmpty();
+        assertThat(result.metrics()).containsEntry("undetectedPairs", 0L);
+    }
+
     /** A joining node fails if its only seed is permanently unreachable, and succeeds if it has several. */
     @ParameterizedTest
     @CsvSource({"1, false", "3, true"})
