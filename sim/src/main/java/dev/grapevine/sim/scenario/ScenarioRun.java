@@ -377,7 +377,8 @@ public final class ScenarioRun {
         }
         expectWithin("owned-within", ownedAtNanos < 0 ? -1 : ownedAtNanos - lastFaultNanos);
         long up = sim.hosts().stream().filter(Host::isUp).count();
-        expectAtMost("idle-bytes", (bytesSent() - bytesBeforeLastMinute) / 60.0 / Math.max(1, up));
+        double idleSeconds = Math.min(60, scenario.durationNanos / 1e9);
+        expectAtMost("idle-bytes", (bytesSent() - bytesBeforeLastMinute) / idleSeconds / Math.max(1, up));
         expectAtMost("growth", days.growth());
         if (expect.has("memory-ratio")) checkMemoryRatio(expect.limit("memory-ratio"));
         boolean allDetected = runMetrics.undetected() == 0;

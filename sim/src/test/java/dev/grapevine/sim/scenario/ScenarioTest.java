@@ -209,6 +209,14 @@ class ScenarioTest {
         assertThat(result.metrics()).containsEntry("undetectedPairs", 0L);
     }
 
+    @Test
+    void theTrafficOfAShortRunIsNotSpreadOverAMinute() throws IOException {
+        String source = file("nodes = 4, duration = 5s, expect { idle-bytes = 50 }");
+        assertThat(new ScenarioRun(Scenario.read(source, 1, Map.of())).run().violations())
+                .extracting(Violation::invariant)
+                .containsExactly("idle-bytes");
+    }
+
     /** A joining node fails if its only seed is permanently unreachable, and succeeds if it has several. */
     @ParameterizedTest
     @CsvSource({"1, false", "3, true"})
