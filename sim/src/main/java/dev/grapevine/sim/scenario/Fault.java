@@ -99,12 +99,16 @@ record Fault(
         boolean restarts = kind.equals("restart") || kind.equals("churn") || kind.equals("backup");
         long down = restarts ? section.nanos("down", 1_000_000_000) : 0;
         boolean flag = restarts && section.flag("without-disk") || kind.equals("partition") && section.flag("one-way");
-        if ((kind.equals("churn") || kind.equals("publish") || kind.equals("starve")) && (duration == 0 || amount == 0))
+        boolean isRepeated = kind.equals("churn") || kind.equals("publish") || kind.equals("starve");
+        if (isRepeated && (duration == 0 || amount == 0))
             throw section.error(kind + " requires a positive 'for' and interval");
         if (kind.equals("clone") && duration == 0)
             throw section.error("clone requires 'for', the lifetime of the clone");
         if (kind.equals("backup") && duration == 0)
             throw section.error("backup requires 'for', the time until it is restored");
+        if (flaps && (isRepeated || kind.equals("join"))) throw section.error(kind + " does not support on and off");
+        if (over > 0 && (isRepeated || FaultInjector.isPartition(kind)))
+            throw section.error(kind + " does not support 'over'");
         boolean included = section.sampleChance("chance");
         section.rejectUnknownKeys();
         return included ? new Fault(kind, at, duration, hosts, on, off, amount, over, down, flag) : null;

@@ -318,7 +318,7 @@ final class FaultInjector {
                 || kind.equals("drop-inbound");
     }
 
-    private static boolean isPartition(String kind) {
+    static boolean isPartition(String kind) {
         return switch (kind) {
             case "partition", "ring", "pair", "block-udp", "block-tcp", "reject-tcp", "mtu" -> true;
             default -> false;

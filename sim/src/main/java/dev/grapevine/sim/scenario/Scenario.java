@@ -62,7 +62,7 @@ public final class Scenario {
 
     private static final long SECOND = 1_000_000_000L;
     private static final String NATIVE = "native";
-    private static final List<String> NATIVE_ONLY_FAULTS = List.of("move", "gossip");
+    private static final List<String> NATIVE_ONLY_FAULTS = List.of("move", "gossip", "publish");
 
     final String name;
     final long seed;
