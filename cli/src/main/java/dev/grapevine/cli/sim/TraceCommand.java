@@ -4,7 +4,6 @@ import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.sim.scenario.Scenario;
-import dev.grapevine.sim.scenario.ScenarioException;
 import dev.grapevine.sim.scenario.ScenarioRun;
 import dev.grapevine.sim.scenario.Transcript;
 import java.util.concurrent.Callable;
@@ -51,7 +50,7 @@ public final class TraceCommand implements Callable<Integer> {
         Scenario scenario;
         try {
             scenario = Scenario.read(options.scenario, seed, options.settings());
-        } catch (ScenarioException e) {
+        } catch (IllegalArgumentException e) {
             throw new ParameterException(command, String.valueOf(e.getMessage()));
         }
         if (node >= scenario.nodes() || node < -1)

@@ -27,6 +27,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code grapevine sim what-if}: simulates a recorded cluster with more nodes or different settings. */
 @Command(
@@ -120,7 +121,9 @@ public final class WhatIfCommand implements Callable<Integer> {
             return output.show(
                     comparison,
                     page(comparison, changes),
-                    Arrays.stream(results).allMatch(result -> result != null));
+                    Arrays.stream(results)
+                            .allMatch(
+                                    result -> result != null && result.failure().isEmpty()));
         }
     }
 
@@ -130,7 +133,7 @@ public final class WhatIfCommand implements Callable<Integer> {
                     ? Double.parseDouble(nodes.substring(1))
                     : new Numbers.IntegerConverter().convert(nodes) / (double) recordedNodes;
             if (factor > 0 && factor * recordedNodes <= 100_000) return factor;
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException | TypeConversionException e) {
             // Reported as a usage error below.
         }
         throw output.usageError("--nodes must be a node count or a factor such as x10: " + nodes);

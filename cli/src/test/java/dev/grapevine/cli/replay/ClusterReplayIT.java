@@ -97,6 +97,15 @@ class ClusterReplayIT {
     }
 
     @Test
+    void whatIfExitsWith1IfTheRunFailsAndWith2ForABadNumberOfNodes() {
+        PrintWriter out = new PrintWriter(new StringWriter());
+        assertThat(Main.run(out, out, "sim", "what-if", directory.toString(), "--set", "expect.max-packet=1"))
+                .isEqualTo(1);
+        assertThat(Main.run(out, out, "sim", "what-if", directory.toString(), "--nodes", "ten"))
+                .isEqualTo(2);
+    }
+
+    @Test
     void whatIfSimulatesTheRecordingWithMoreNodes() {
         StringWriter out = new StringWriter();
         String[] args = {"sim", "what-if", directory.toString(), "--nodes", "x3", "--set", "probe.interval=1s", "--json"

@@ -67,6 +67,7 @@ class ScenarioCommandTest {
                 "sweep lan --threads 0 --table target/none.csv",
                 "what-if nonesuch",
                 "trace failover --until soon",
+                "trace failover --set rumors.interval=0s",
                 "trace failover --seed 1 --node 99",
                 "trace failover --seed 1 --until 0"
             })
