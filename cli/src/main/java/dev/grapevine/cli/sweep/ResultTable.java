@@ -22,8 +22,10 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -143,12 +145,19 @@ public final class ResultTable {
         });
     }
 
+    /** Returns the header and the rows of this sweep's finished runs, in their order. */
+    private List<List<String>> ownRows() {
+        List<List<String>> own = new ArrayList<>(List.of(columns));
+        for (long run = 0; run < sweep.size(); run++) if (rows.get(key(run)) instanceof List<String> row) own.add(row);
+        return own;
+    }
+
     private void sort() throws IOException {
-        List<List<String>> sortedRows = new ArrayList<>(List.of(columns));
-        for (long run = 0; run < sweep.size(); run++) sortedRows.add(rows.get(key(run)));
+        Set<List<String>> sortedRows = new LinkedHashSet<>(ownRows());
+        sortedRows.addAll(rows.values()); // of values and seeds that the sweep has no longer; they may have taken hours
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
         try {
-            Files.writeString(temporary, csv(sortedRows));
+            Files.writeString(temporary, csv(List.copyOf(sortedRows)));
             Files.move(temporary, file, StandardCopyOption.REPLACE_EXISTING);
         } finally {
             Files.deleteIfExists(temporary);
@@ -172,8 +181,8 @@ public final class ResultTable {
     }
 
     /** Returns the results so far, one point per combination of settings. */
-    public List<Point> points() throws IOException {
-        return points(Files.readString(file));
+    public List<Point> points() {
+        return points(csv(ownRows()));
     }
 
     /** Returns the shipped results of a sweep in {@link Sweep#LIBRARY}. */

@@ -125,6 +125,19 @@ class SweepTest {
     }
 
     @Test
+    void aNarrowerSweepKeepsTheOtherRowsAndReportsOnlyItsOwn() throws IOException {
+        Path file = directory.resolve("t.csv");
+        String wide = "set { duration = 7s }, vary { nodes = [6, 7] }, seeds = 1";
+        new ResultTable(sweep(wide), file).fill(new ThreadEngine(1), () -> false, seconds -> {});
+
+        ResultTable narrow = new ResultTable(sweep(wide.replace("6, 7", "7")), file);
+        narrow.fill(new ThreadEngine(1), () -> false, seconds -> {});
+
+        assertThat(narrow.points()).extracting(Point::settings).containsExactly(Map.of("nodes", "7"));
+        assertThat(new ResultTable(sweep(wide), file).missing()).isEmpty();
+    }
+
+    @Test
     void aRunThatFailsIsKeptWithItsSeed() throws IOException {
         Sweep sweep = sweep("set { nodes = 8, duration = 9s }, vary { expect.detect-median = [1ns, 30s] }, seeds = 2");
         ResultTable table = new ResultTable(sweep, directory.resolve("t.csv"));
