@@ -9,9 +9,12 @@ import dev.grapevine.management.ExportReport;
 import dev.grapevine.management.ManagementRequest;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -55,8 +58,9 @@ abstract class ExportingCommand extends ManagementCommand {
         Path partial = Files.createTempFile(Objects.requireNonNull(target.getParent()), ".export", null);
         try {
             Exported exported;
-            try (OutputStream out = Files.newOutputStream(partial)) {
-                exported = fetch(out);
+            try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE)) {
+                exported = fetch(Channels.newOutputStream(channel));
+                channel.force(true); // or a power failure could leave an empty file in place of the old backup
             }
             // A member that lags, or has just started empty, must not replace a good backup.
             boolean writes = exported.current || !Files.exists(target);
