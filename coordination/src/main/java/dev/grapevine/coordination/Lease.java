@@ -92,7 +92,7 @@ public final class Lease implements AutoCloseable {
     /**
      * Keeps the lock from being acquired again for this time, even if it is released or this node crashes, like ShedLock's
      * {@code lockAtLeastFor}. It never shortens an earlier reservation. A reservation costs a message to every member, and ends
-     * with a stop of them all.
+     * when none of those remains in the group.
      *
      * @return completes when all members know. Fails with {@link RejectedException} if the lock is not held, and with {@link
      *     ClusterTimeoutException} after 30 s

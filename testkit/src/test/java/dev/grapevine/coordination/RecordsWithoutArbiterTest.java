@@ -7,13 +7,17 @@ import static java.time.Duration.ofHours;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Grapevine;
+import dev.grapevine.RingOptions;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 
@@ -122,6 +126,26 @@ class RecordsWithoutArbiterTest {
             cluster.skip(ofDays(3));
             cluster.runFor(ofSeconds(15));
         }
+    }
+
+    /** A newcomer has a lease but no weight while it loads the replicated state. The tag prolongs that time. */
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aReservationOutlastsTheLastOwnerThatLeavesBeforeItsSuccessorOwnsKeys(SimulatedCluster cluster) {
+        Function<Grapevine, Coordination> group = node -> Coordination.open(node, "shop", RingOptions.exclusive(1));
+        cluster.settings(i -> Grapevine.builder("node-" + i).tags(Map.of("weight", i == 0 ? "1" : "0")));
+        cluster.deploy(group::apply);
+        group.apply(cluster.node(0))
+                .lock("l")
+                .withLock(ofSeconds(30), lease -> lease.reserve(ofHours(1)).join())
+                .join();
+
+        Coordination successor = group.apply(cluster.add());
+        successor.available(ofSeconds(30)).join();
+        cluster.node(0).close();
+        cluster.node(1).setTags(Map.of("weight", "1"));
+
+        successor.lock("other").acquire(ofSeconds(10)).join();
+        assertThat(successor.lock("l").tryAcquire().join()).isEmpty();
     }
 
     /** Reserves a lock once a member that is cut off has lost its place, and lets that member wait for the lock. */

@@ -180,9 +180,16 @@ public final class Registers {
         after.serving = before == null ? after.served : before.serving;
     }
 
-    /** Returns the members that this node owes a copy: the first owners of the key, and the voters if it is one. */
+    /**
+     * Returns the members that this node owes a copy: the first owners of the key, and the voters if it is one. Other members
+     * make up for missing owners, since the last owner may leave before a newcomer owns anything.
+     */
     private List<Owner> recipients(String key) {
-        Stream<Owner> first = group.view.owners().owners(Group.slotOf(key), PREFERENCE_LIST_SIZE).stream()
+        Stream<Owner> first = Stream.concat(
+                        group.view.owners().owners(Group.slotOf(key), PREFERENCE_LIST_SIZE).stream(),
+                        group.view.members().stream())
+                .distinct()
+                .limit(PREFERENCE_LIST_SIZE)
                 .map(this::owner);
         return Stream.concat(first, fellowVoters.stream()).distinct().toList();
     }
