@@ -35,7 +35,9 @@ public final class MalformedPacketException extends RuntimeException {
         /** The packet is plaintext in an encrypted cluster, or the reverse. */
         ENCRYPTION_MISMATCH,
         /** A message from a TLS peer claims the name of another member. */
-        IMPERSONATION
+        IMPERSONATION,
+        /** A TLS peer sends from the address of another member, which it may have taken over before that one was declared failed. */
+        ADDRESS_CONFLICT
     }
 
     private final Reason reason;

@@ -164,5 +164,6 @@ class TlsIdentityTest {
         send(request("b", 1));
         assertThat(requests).isEmpty();
         assertThat(performed).contains(new Effect.CloseStream(stream));
+        assertThat(node.transport().badPackets(Reason.ADDRESS_CONFLICT)).isOne();
     }
 }

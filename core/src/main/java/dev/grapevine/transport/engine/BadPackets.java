@@ -16,8 +16,15 @@ final class BadPackets {
     static boolean isConfigMismatch(Reason reason) {
         return switch (reason) {
             case OTHER_CLUSTER, UNKNOWN_KEY, DECRYPTION_FAILED, ENCRYPTION_MISMATCH -> true;
-            case TRUNCATED, TOO_LARGE, BAD_VALUE, BAD_UTF8, UNKNOWN_VERSION, BAD_CHECKSUM, REPLAYED, IMPERSONATION ->
-                false;
+            case TRUNCATED,
+                    TOO_LARGE,
+                    BAD_VALUE,
+                    BAD_UTF8,
+                    UNKNOWN_VERSION,
+                    BAD_CHECKSUM,
+                    REPLAYED,
+                    IMPERSONATION,
+                    ADDRESS_CONFLICT -> false;
         };
     }
 

@@ -511,7 +511,7 @@ public final class Transport {
 
     /** Counts the message being handled as bad, and closes its stream without an ack, so that its sender knows of the loss. */
     public void reject(Source from) {
-        context.onBadPacket(Reason.BAD_VALUE, from.replyTo());
+        context.onBadPacket(claimsOtherAddress(from) ? Reason.ADDRESS_CONFLICT : Reason.BAD_VALUE, from.replyTo());
         Route route = inbox.replyRoute(from.replyTo());
         Stream stream = route == null ? null : streams.get(route.stream());
         if (stream == null) return;
