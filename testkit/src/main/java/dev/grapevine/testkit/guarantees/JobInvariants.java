@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /** Scheduled jobs. */
 final class JobInvariants {
-    private static final double MAX_RATE_DIFFERENCE = 0.09;
+    static final double MAX_RATE_DIFFERENCE = 0.09;
 
     private static final long MAX_CLOCK_STEP_MILLIS = Duration.ofHours(3).toMillis();
 
@@ -87,7 +87,7 @@ final class JobInvariants {
     }
 
     /** Returns whether a group without an arbiter has stood still during a period, because its voters had lost their memory. */
-    private static boolean mayHaveLostRecord(History history, double from, double to) {
+    static boolean mayHaveLostRecord(History history, double from, double to) {
         List<Tenure> sessions = new ArrayList<>(GroupWorkload.sessions(history));
         sessions.sort(Comparator.comparingDouble(session -> session.from));
         return Tenure.gaps(sessions, history.now()).stream()

@@ -10,6 +10,7 @@ import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
 import dev.grapevine.testkit.history.Invariant;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +45,7 @@ final class LockInvariants {
 
     static final List<Invariant> ALL = List.of(
             new Invariant("mutual-exclusion", LockInvariants::mutualExclusion),
+            new Invariant("reservation-holds", LockInvariants::reservationHolds),
             new Invariant("free-lock-is-granted", LockInvariants::freeLockIsGranted),
             new Invariant("others-cost-no-lease", LockInvariants::othersCostNoLease),
             new Invariant("lost-lock-is-reported", LockInvariants::lostLockIsReported),
@@ -56,6 +58,39 @@ final class LockInvariants {
             RingInvariants.neverOverlap(history, checks, prefix);
             RingInvariants.tokensGrow(history, checks, prefix);
         }
+    }
+
+    private static void reservationHolds(History history, Checks checks) {
+        Map<String, List<Tenure>> tenures = Tenure.byResource(history, LockWorkload.PREFIX);
+        for (Call<LockWorkload.Reserve> call : history.calls(LockWorkload.Reserve.class)) {
+            if (!call.succeeded()) continue;
+            LockWorkload.Reserve reserve = call.operation();
+            double until = call.invokedAt() + reserve.seconds() * (1 - JobInvariants.MAX_RATE_DIFFERENCE);
+            tenures.getOrDefault(reserve.lock(), List.of()).stream()
+                    .filter(hold -> hold.from >= call.invokedAt() && hold.token > reserve.token())
+                    .findFirst()
+                    .ifPresent(next -> checks.require(
+                            next.from >= until
+                                    || Excuse.LOST_RESERVATION.applies(
+                                            checks, mayHaveLostReservation(history, call.endedAt(), next.from))
+                                    || Quorums.excusesTwoOwners(history, checks, next.from),
+                            next.from,
+                            reserve.lock(),
+                            () -> next.owner + " gets " + reserve.lock() + " although " + call + " at " + call.endedAt()
+                                    + " s"));
+        }
+    }
+
+    /** Returns whether the group has stood still in this period, and gone on without the members from its beginning. */
+    private static boolean mayHaveLostReservation(History history, double from, double to) {
+        List<Tenure> sessions = GroupWorkload.sessions(history).stream()
+                .sorted(Comparator.comparingDouble(session -> session.from))
+                .toList();
+        return JobInvariants.mayHaveLostRecord(history, from, to)
+                || Tenure.gaps(sessions, history.now()).stream()
+                        .anyMatch(gap -> gap.overlaps(from, to)
+                                && !Tenure.isHeld(
+                                        sessions, gap.to(), member -> Tenure.isHeld(sessions, from, member::equals)));
     }
 
     private static void freeLockIsGranted(History history, Checks checks) {
@@ -122,14 +157,16 @@ final class LockInvariants {
                 .map(Event::fact)
                 .collect(Collectors.toSet());
         Map<String, Integer> next = new HashMap<>();
-        Map<String, Long> highest = new HashMap<>();
+        Map<String, Long> latest = new HashMap<>(); // not the highest, since a full stop can forget tokens
         for (Event<LockWorkload.Closed> closed : history.events(LockWorkload.Closed.class)) {
             String lock = closed.fact().lock();
             List<Tenure> holds = tenures.getOrDefault(lock, List.of());
             for (int i = next.getOrDefault(lock, 0);
-                    i < holds.size() && holds.get(i).from < closed.at();
-                    next.put(lock, ++i)) highest.put(lock, holds.get(i).token);
-            if (highest.getOrDefault(lock, 0L) > closed.fact().token()
+                    i < holds.size()
+                            && (holds.get(i).from < closed.at()
+                                    || holds.get(i).token == closed.fact().token());
+                    next.put(lock, ++i)) latest.put(lock, holds.get(i).token);
+            if (latest.getOrDefault(lock, 0L) > closed.fact().token()
                     && closed.instance().stoppedAt() > closed.at() + 1)
                 checks.require(
                         told.contains(new LockWorkload.ToldLost(

@@ -20,9 +20,12 @@ final class LockWorkload implements Workload {
     static final String QUICK = PREFIX + "quick";
 
     private static final List<String> CONTENDED = List.of(PREFIX + "a", PREFIX + "b");
+    private static final List<String> RESERVED = List.of(PREFIX + "x", PREFIX + "y", PREFIX + "z");
     private static final double QUICK_TIMEOUT = 5;
 
     record Acquire(String lock, double timeout) implements Call.Timed {}
+
+    record Reserve(String lock, long token, double seconds) {}
 
     /** The holder has closed a lease, without asking whether it was still held. */
     record Closed(String lock, long token) {}
@@ -51,6 +54,7 @@ final class LockWorkload implements Workload {
                     instance.pick(CONTENDED),
                     random.nextDouble(0.001, 6),
                     random.nextInt(8) == 0 ? random.nextDouble(8) : 0.02);
+        else if (random.nextBoolean()) acquire(instance, instance.pick(RESERVED), random.nextDouble(0.001, 6), 0);
     }
 
     private void acquire(Instance instance, String lock, double timeout, double seconds) {
@@ -60,7 +64,10 @@ final class LockWorkload implements Workload {
                 .thenAccept(lease -> {
                     Claims.Claim claim = claims.add(instance, lock, lease);
                     lease.onLost(() -> instance.record(new ToldLost(lock, lease.fencingToken())));
-                    if (!lock.equals(QUICK) && instance.random().nextInt(30) == 0) lease.reserve(Duration.ofSeconds(1));
+                    if (RESERVED.contains(lock))
+                        reserve(instance, lock, lease, instance.random().nextDouble(1, 30));
+                    else if (!lock.equals(QUICK) && instance.random().nextInt(30) == 0)
+                        reserve(instance, lock, lease, 1);
                     instance.after(
                             lock.equals(QUICK) ? seconds : Math.max(seconds, instance.remaining(Cause.HANGING_CODE)),
                             () -> {
@@ -69,6 +76,11 @@ final class LockWorkload implements Workload {
                                 lease.release();
                             });
                 });
+    }
+
+    private static void reserve(Instance instance, String lock, Lease lease, double seconds) {
+        instance.call(
+                new Reserve(lock, lease.fencingToken(), seconds), () -> lease.reserve(RpcWorkload.seconds(seconds)));
     }
 
     @Override

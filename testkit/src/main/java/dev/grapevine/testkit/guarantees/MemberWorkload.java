@@ -114,11 +114,16 @@ final class MemberWorkload implements Workload {
     }
 
     @Override
-    public void finish(Instance instance) {
+    public void beforeEnd(Instance instance) {
         instance.record(new BadPackets(instance.node().meters().read(Metric.PACKETS_BAD::equals).stream()
                 .filter(sample -> sample.value() > 0)
                 .map(sample -> sample.tags().getLast())
                 .toList()));
+    }
+
+    @Override
+    public void finish(Instance instance) {
+        beforeEnd(instance);
         instance.record(new FinalHealth(
                 instance.node().health().reasons().stream()
                         .map(reason -> new Reason(reason.kind(), reason.affected(), reason.message()))
