@@ -116,8 +116,11 @@ public final class JdbcArbiter implements Arbiter {
         try {
             return session.update(sql, name, value, RecordNames.hash(value)) == 1;
         } catch (SQLException e) {
-            if (SqlFailures.hasState(e, SqlFailures.CONSTRAINT_VIOLATED)) return false;
-            throw e;
+            if (!SqlFailures.hasState(e, SqlFailures.CONSTRAINT_VIOLATED)) throw e;
+            // Only a lost race leaves a row. Any other violation is a fault of the table, which the operator must see.
+            String winner = "SELECT record_value FROM " + table + " WHERE record_name = ?";
+            if (select(session, winner, name).isEmpty()) throw e;
+            return false;
         }
     }
 

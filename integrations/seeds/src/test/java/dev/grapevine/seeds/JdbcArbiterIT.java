@@ -1,11 +1,13 @@
 package dev.grapevine.seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
@@ -49,6 +51,23 @@ class JdbcArbiterIT {
                 DataSource.class, (self, method, arguments) -> method.getName().equals("getConnection") ? slow : false);
 
         assertThat(JdbcArbiter.of(overSlowLink).read("ring")).contains(String.valueOf(heartbeats.get()));
+    }
+
+    @Test
+    void aTableThatRefusesEveryRowIsReportedAndNotTakenForALostRace() throws SQLException {
+        JdbcDataSource database = new JdbcDataSource();
+        database.setURL("jdbc:h2:mem:arbiterMadeByHand");
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE grapevine_arbiter (record_name VARCHAR(63) PRIMARY KEY,"
+                    + " record_value VARCHAR(2000), value_hash VARCHAR(32), tenant INT NOT NULL)");
+            JdbcArbiter arbiter = JdbcArbiter.of(database);
+
+            assertThatThrownBy(() -> arbiter.compareAndSet("ring", null, "one"))
+                    .isInstanceOf(SQLException.class)
+                    .hasMessageContaining("TENANT");
+            arbiter.disconnect();
+        }
     }
 
     private static <T> T proxy(Class<T> type, InvocationHandler handler) {
