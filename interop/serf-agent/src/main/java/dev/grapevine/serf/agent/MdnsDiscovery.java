@@ -20,7 +20,6 @@ import java.nio.channels.DatagramChannel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -59,7 +58,6 @@ final class MdnsDiscovery implements AutoCloseable {
     private static final int TTL_SECONDS = 120;
     private static final int RESPONSE_TIMEOUT_MILLIS = 1_000;
     private static final int MAX_PACKET_BYTES = 9_000;
-    private static final int MAX_KNOWN = 4_096;
 
     private final SerfAgent agent;
     private final boolean replay;
@@ -69,7 +67,7 @@ final class MdnsDiscovery implements AutoCloseable {
     private final List<NetworkInterface> interfaces;
     private final DatagramChannel listener;
     private final BlockingQueue<InetSocketAddress> incomingQueries = new ArrayBlockingQueue<>(1);
-    private final Set<String> known = new LinkedHashSet<>();
+    private final KnownAddresses known = new KnownAddresses(TimeUnit.SECONDS.toNanos(TTL_SECONDS));
     private final List<Thread> threads = new ArrayList<>();
 
     private MdnsDiscovery(
@@ -243,7 +241,9 @@ final class MdnsDiscovery implements AutoCloseable {
     private void poll() {
         try {
             while (listener.isOpen()) {
-                join(query());
+                List<String> found = query();
+                known.expire(System.nanoTime()); // after the query, so that one lost response does not count
+                join(found);
                 TimeUnit.SECONDS.sleep(PAUSE_SECONDS);
                 incomingQueries.poll(POLL_SECONDS - PAUSE_SECONDS, TimeUnit.SECONDS);
             }
@@ -297,7 +297,7 @@ final class MdnsDiscovery implements AutoCloseable {
                 return;
             }
             for (String address : addresses(ByteBuffer.wrap(buffer, 0, packet.getLength()), service))
-                if (!address.equals(local.toString()) && known.size() < MAX_KNOWN && known.add(address))
+                if (!address.equals(local.toString()) && known.onResponse(address, System.nanoTime()))
                     discovered.add(address);
         }
     }
