@@ -47,6 +47,7 @@ public final class Coordination {
         runner = new GroupRunner(node, name, ring);
         jobs = new Jobs(runner);
         runner.start();
+        updateReadiness();
         node.onHealthCheck(statistics);
         node.onHealthCheck(new DefinitionCheck(runner, jobs, statistics));
         health = new GroupHealth(runner, jobs, this::updateReadiness);
@@ -112,14 +113,17 @@ public final class Coordination {
      */
     public void setReady(boolean isReady) {
         isApplicationReady = isReady;
-        runner.run(this::updateReadiness);
+        updateReadiness();
     }
 
-    private void updateReadiness(GroupMachine machine) {
-        boolean isReady = isApplicationReady && !ExtensionHost.of(runner.node).isUnready();
-        if (isReady == machine.isReady()) return;
-        machine.setReady(isReady);
-        elections.onReadinessChanged(machine);
+    private void updateReadiness() {
+        boolean isNodeReady = runner.node.health().isReady(); // not during an input, since it calls others' checks
+        runner.run(machine -> {
+            boolean isReady = isApplicationReady && isNodeReady;
+            if (isReady == machine.isReady()) return;
+            machine.setReady(isReady);
+            elections.onReadinessChanged(machine);
+        });
     }
 
     /** Returns the group's scheduled jobs. */

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 
 /** Reports silent members, a failing arbiter, stuck locks, and the faults of jobs. It looks once a second, so that reading health never waits. */
 final class GroupHealth implements NodeHealth.Check {
@@ -24,11 +23,11 @@ final class GroupHealth implements NodeHealth.Check {
 
     private final GroupRunner runner;
     private final Jobs jobs;
-    private final Consumer<GroupMachine> everySecond;
+    private final Runnable everySecond;
     private final Set<String> crashed = new HashSet<>(); // the member list forgets them before a daily job is due
     private volatile List<NodeHealth.Reason> reasons = List.of();
 
-    GroupHealth(GroupRunner runner, Jobs jobs, Consumer<GroupMachine> everySecond) {
+    GroupHealth(GroupRunner runner, Jobs jobs, Runnable everySecond) {
         this.everySecond = everySecond;
         this.runner = runner;
         this.jobs = jobs;
@@ -36,6 +35,7 @@ final class GroupHealth implements NodeHealth.Check {
 
     @Override
     public void onSecond() {
+        everySecond.run();
         List<NodeHealth.Reason> found = runner.apply(this::find);
         findStall().ifPresent(found::add);
         Map<String, String> writers = runner.apply(machine -> machine.jobs().goneWriters());
@@ -87,7 +87,6 @@ final class GroupHealth implements NodeHealth.Check {
     }
 
     private List<NodeHealth.Reason> find(GroupMachine machine) {
-        everySecond.accept(machine);
         List<NodeHealth.Reason> found = new ArrayList<>();
         jobs.own().stream()
                 .filter(job -> !job.storeError().isEmpty())

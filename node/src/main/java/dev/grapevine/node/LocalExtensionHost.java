@@ -60,11 +60,6 @@ record LocalExtensionHost(
     }
 
     @Override
-    public boolean isUnready() {
-        return health.wasUnready();
-    }
-
-    @Override
     public OwnerTable liveOwners(String ring, OwnerTable previous) {
         return RingMembers.of(RingMembers.idOf(ring), members.all()).owners(previous);
     }

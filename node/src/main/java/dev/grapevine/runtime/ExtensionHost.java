@@ -54,9 +54,6 @@ public interface ExtensionHost {
     /** Returns whether flap damping keeps the node out. It may reach its peers then, but they list it as failed. */
     boolean isQuarantined();
 
-    /** Returns whether the node's health said, at most a second ago, that it is not ready. */
-    boolean isUnready();
-
     /**
      * Returns the owners of a ring as they follow from the member list, without any agreement. It may wait for the event loop.
      *

@@ -76,8 +76,6 @@ public final class HealthMonitor {
     private final Map<Kind, Merged> merged = new ConcurrentHashMap<>();
     private final Map<Kind, Long> loggedNanos = new EnumMap<>(Kind.class); // when last seen; used by one tick at a time
 
-    private volatile boolean wasUnready;
-
     /** @param isReady tells whether a node that has synced is ready in spite of these faults */
     public HealthMonitor(
             String name,
@@ -119,7 +117,6 @@ public final class HealthMonitor {
             }
         }
         NodeHealth health = health();
-        wasUnready = !health.isReady();
         history.onSecond(health.staleness());
         log(health);
         return health;
@@ -143,11 +140,6 @@ public final class HealthMonitor {
 
     public HistoryReport history() {
         return history.report(name);
-    }
-
-    /** Returns whether the node was not ready at the last tick. */
-    public boolean wasUnready() {
-        return wasUnready;
     }
 
     /** Returns whether the node has finished its initial sync. */

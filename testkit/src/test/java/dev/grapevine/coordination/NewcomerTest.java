@@ -1,0 +1,56 @@
+package dev.grapevine.coordination;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Codec;
+import dev.grapevine.Grapevine;
+import dev.grapevine.RingOptions;
+import dev.grapevine.testkit.GrapevineTest;
+import dev.grapevine.testkit.InMemoryArbiter;
+import dev.grapevine.testkit.SimulatedCluster;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A second node has just joined a group of one with an arbiter, as in a rollout. */
+class NewcomerTest {
+    private static Coordination group(Grapevine node) {
+        return Coordination.open(node, "shop", RingOptions.exclusive());
+    }
+
+    /** @param syncsSlowly whether the first node has so much state that the initial sync of another takes seconds */
+    private static void start(SimulatedCluster cluster, boolean syncsSlowly) {
+        InMemoryArbiter store = new InMemoryArbiter();
+        cluster.settings(i ->
+                Grapevine.builder("node-" + i).arbiter(store.client(() -> true)).stateBytesPerSecond(100_000));
+        cluster.deploy(NewcomerTest::group);
+        group(cluster.node(0)).available(ofSeconds(30)).join();
+        for (int key = 0; syncsSlowly && key < 40; key++) {
+            byte[] value = new byte[20_000];
+            cluster.random().nextBytes(value);
+            cluster.node(0)
+                    .state()
+                    .lwwMap("m", Codec.BYTES)
+                    .put("k" + key, value)
+                    .join();
+        }
+        cluster.runFor(ofSeconds(3));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void itStartsNoRunBeforeItHasCaughtUp(SimulatedCluster cluster) {
+        start(cluster, true);
+        List<String> runs = new ArrayList<>();
+        cluster.deploy(node ->
+                group(node).jobs().schedule("j", Schedule.fixedRate(ofDays(365)), run -> runs.add(node.name())));
+        Grapevine newcomer = cluster.add();
+        group(newcomer).available(ofSeconds(30)).join();
+
+        group(newcomer).jobs().trigger("j").join();
+        cluster.runFor(ofSeconds(2));
+
+        assertThat(newcomer.health().isReady()).isFalse();
+        assertThat(runs).containsExactly("node-0");
+    }
+}
