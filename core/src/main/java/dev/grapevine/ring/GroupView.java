@@ -15,6 +15,8 @@ import java.util.List;
  * @param revokedSession a session that has ended because this node has dropped the ring's tag. The node stays a member until a
  *     {@link RingCommand.SessionReleased} confirms it; 0 for none
  * @param lacksTag whether this node stays out of the group for that reason, and not through a fault
+ * @param hasSuccessor whether this node gives up its keys while a live node is willing to take some, which need not be a
+ *     member yet
  */
 public record GroupView(
         long epoch,
@@ -25,7 +27,8 @@ public record GroupView(
         List<String> absentVoters,
         long session,
         long revokedSession,
-        boolean lacksTag) {
+        boolean lacksTag,
+        boolean hasSuccessor) {
     /** What the name of a group's ring begins with. */
     public static final String RING_PREFIX = "grapevine/group/";
 
@@ -34,7 +37,7 @@ public record GroupView(
 
     /** The view of a node that knows no configuration. */
     public static final GroupView NONE =
-            new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, List.of(), List.of(), 0, 0, false);
+            new GroupView(0, List.of(), MemberTree.EMPTY, OwnerTable.EMPTY, List.of(), List.of(), 0, 0, false, false);
 
     /** Returns whether a majority of the voters are members. Any two such epochs with the same voters share a member. */
     public boolean hasMajority() {
@@ -43,15 +46,22 @@ public record GroupView(
 
     /** Returns this view after the lease has ended. */
     public GroupView withoutSession() {
-        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, revokedSession, lacksTag);
+        return new GroupView(
+                epoch, members, tree, owners, voters, absentVoters, 0, revokedSession, lacksTag, hasSuccessor);
     }
 
     /** Returns this view while the holders of that session are stopping. */
     GroupView revoking(long ended) {
-        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, ended, lacksTag);
+        return new GroupView(epoch, members, tree, owners, voters, absentVoters, 0, ended, lacksTag, hasSuccessor);
     }
 
     GroupView withoutTag() {
-        return new GroupView(epoch, members, tree, owners, voters, absentVoters, session, revokedSession, true);
+        return new GroupView(
+                epoch, members, tree, owners, voters, absentVoters, session, revokedSession, true, hasSuccessor);
+    }
+
+    GroupView withSuccessor() {
+        return new GroupView(
+                epoch, members, tree, owners, voters, absentVoters, session, revokedSession, lacksTag, true);
     }
 }

@@ -328,7 +328,8 @@ final class LeaseHolder {
             voters = voterNames(voter -> configuration.entry(voter.id()) != null);
             absentVoters = voterNames(voter -> configuration.entry(voter.id()) == null);
         }
-        return new GroupView(configuration.epoch(), members, tree, table, voters, absentVoters, session, 0, false);
+        return new GroupView(
+                configuration.epoch(), members, tree, table, voters, absentVoters, session, 0, false, false);
     }
 
     private List<String> voterNames(Predicate<Configuration.Process> filter) {

@@ -132,20 +132,28 @@ final class RingInstance {
         membersChanged |= ownership.obstacle() != null && context.node().snapshot() != listed;
         if (context.nowNanos() >= nextReadNanos()) read(context);
         ownership.advance(goal, members, context);
-        if (isGroup())
-            publishGroup(events); // first, so that a renewal never seems to continue a session that has ended
+        // First, so that a renewal never seems to continue a session that has ended.
+        if (isGroup()) publishGroup(context.selfName(), events);
         publish(events);
     }
 
-    private void publishGroup(Consumer<Event> events) {
+    private void publishGroup(String selfName, Consumer<Event> events) {
         GroupView view = ownership.groupView();
         if (revokedSession != 0) {
             if (view.session() == 0) onSessionReleased(revokedSession); // nobody waits for a node that is cut off
             view = view.revoking(revokedSession);
         }
         if (!hasTag) view = view.withoutTag();
+        if (isDraining && members.live().stream().anyMatch(live -> isSuccessor(live, selfName)))
+            view = view.withSuccessor();
         if (!view.equals(publishedGroup)) events.accept(new RingEvent.GroupChanged(name, view));
         publishedGroup = view;
+    }
+
+    /** A member that is unsteady, as in its initial sync, has the weight 0 only while others own the keys. */
+    private static boolean isSuccessor(RingMembers.Live live, String selfName) {
+        return !live.name().equals(selfName)
+                && (live.ring().weight() > 0 || live.ring().isUnsteady());
     }
 
     private long nextReadNanos() {

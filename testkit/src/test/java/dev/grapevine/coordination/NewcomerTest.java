@@ -1,6 +1,7 @@
 package dev.grapevine.coordination;
 
 import static java.time.Duration.ofDays;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +13,8 @@ import dev.grapevine.testkit.InMemoryArbiter;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A second node has just joined a group of one with an arbiter, as in a rollout. */
 class NewcomerTest {
@@ -36,6 +39,32 @@ class NewcomerTest {
                     .join();
         }
         cluster.runFor(ofSeconds(3));
+    }
+
+    private static boolean isAllowed(Grapevine node) {
+        return group(node)
+                .rateLimiter("r", RateLimit.of(1, ofDays(1)).failClosed())
+                .tryAcquire("ann")
+                .join()
+                .isAllowed();
+    }
+
+    @ParameterizedTest(name = "it syncs slowly: {0}")
+    @ValueSource(booleans = {false, true})
+    void itInheritsTheBucketsOfAnOwnerThatLeavesBeforeItHasALease(boolean syncsSlowly) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            start(cluster, syncsSlowly);
+            assertThat(isAllowed(cluster.node(0))).isTrue();
+            Grapevine newcomer = cluster.add();
+            cluster.runFor(ofMillis(100));
+            assertThat(group(newcomer).isAvailable()).isFalse();
+
+            cluster.node(0).close();
+            group(newcomer).available(ofSeconds(30)).join();
+            cluster.runFor(ofSeconds(2));
+
+            assertThat(isAllowed(newcomer)).isFalse();
+        }
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)

@@ -293,10 +293,14 @@ public final class GroupMachine {
         return group.hasLease();
     }
 
-    /** Returns whether this node owns no keys, and the others have all that it has sent. */
+    /**
+     * Returns whether this node owns no keys, and the others have all that it has sent. It keeps its buckets while there is
+     * no owner, and so waits for a successor that is still joining.
+     */
     public boolean hasHandedOff() {
-        return group.view.owners().participants().stream()
-                        .noneMatch(owner -> owner.name().equals(group.self))
+        List<OwnerTable.Participant> owners = group.view.owners().participants();
+        return !(owners.isEmpty() && group.view.hasSuccessor())
+                && owners.stream().noneMatch(owner -> owner.name().equals(group.self))
                 && group.channels.values().stream().allMatch(channel -> channel.unacked.isEmpty());
     }
 

@@ -48,6 +48,7 @@ class GroupMachineTest {
                 List.of(),
                 1,
                 0,
+                false,
                 false);
     }
 
@@ -226,7 +227,7 @@ class GroupMachineTest {
                     .toList();
             OwnerTable owners = new OwnerTable(List.of(new OwnerTable.Participant(owner, 1, "")));
             MemberTree tree = new MemberTree(peers, 0, Limits.DEFAULT);
-            view = new GroupView(epoch, NAMES, tree, owners, NAMES, List.of(), 1, 0, false);
+            view = new GroupView(epoch, NAMES, tree, owners, NAMES, List.of(), 1, 0, false, false);
             advanceTo(0);
         }
 
