@@ -49,7 +49,10 @@ public final class Coordination {
         runner.start();
         updateReadiness();
         node.onHealthCheck(statistics);
-        node.onHealthCheck(new DefinitionCheck(runner, jobs, statistics));
+        DefinitionCheck definitions = new DefinitionCheck(runner, jobs, statistics);
+        node.onHealthCheck(definitions);
+        // Until the next check, a newcomer would take all keys for its own, and give each another burst.
+        if (!ring.isExclusive()) node.onMember(change -> definitions.refreshOwners());
         health = new GroupHealth(runner, jobs, this::updateReadiness);
         node.onHealthCheck(health);
     }

@@ -25,8 +25,7 @@ final class DefinitionCheck implements NodeHealth.Check {
 
     @Override
     public void onSecond() {
-        if (limiters.hasLimiters() && runner.hasSession(0) && isUpdating.compareAndSet(false, true))
-            runner.driver.executor().execute(this::updateLiveOwners);
+        refreshOwners();
         if (seconds.incrementAndGet() % Definitions.INTERVAL_SECONDS == 0) {
             Map<String, String> ofJobs = new TreeMap<>();
             for (Job job : jobs.own()) ofJobs.put(job.name(), job.definition());
@@ -35,6 +34,12 @@ final class DefinitionCheck implements NodeHealth.Check {
         reasons = runner.apply(machine -> machine.definitions().differences()).stream()
                 .map(DefinitionCheck::describe)
                 .toList();
+    }
+
+    /** Tells a machine without a lease who the members are now, unless that is under way. */
+    void refreshOwners() {
+        if (limiters.hasLimiters() && runner.hasSession(0) && isUpdating.compareAndSet(false, true))
+            runner.driver.executor().execute(this::updateLiveOwners);
     }
 
     private void updateLiveOwners() {

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * }</pre>
  *
  * <p>One member decides for each key, so the limit is exact while that member stays the same. Buckets follow their keys when members join and leave; only a request
- * that is under way then may be charged twice. But a key that moves gets one more burst if the group was opened with {@link
+ * whose owner does not answer in time may be charged twice. But a key that moves gets one more burst if the group was opened with {@link
  * dev.grapevine.RingOptions#DEFAULT}, or has lost its majority. If the member that decides does not answer, or the group has no quorum, the next member that responds
  * decides, or at last this one with its share of the limit. So through any single fault <b>at most twice the limit</b> passes, and other
  * clients are not refused. A limiter that {@linkplain RateLimit#failClosed fails closed} refuses instead. A full bucket takes no memory. Immutable and thread-safe.

@@ -13,10 +13,13 @@ import dev.grapevine.testkit.InMemoryArbiter;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A second node has just joined a group of one with an arbiter, as in a rollout. */
+/** A node has just joined a group, as in a rollout. */
 class NewcomerTest {
     private static Coordination group(Grapevine node) {
         return Coordination.open(node, "shop", RingOptions.exclusive());
@@ -65,6 +68,24 @@ class NewcomerTest {
 
             assertThat(isAllowed(newcomer)).isFalse();
         }
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void withoutAQuorumItGivesAnotherBurstOnlyToTheKeysThatMoveToIt(SimulatedCluster cluster) {
+        Function<Grapevine, RateLimiter> limiter = node ->
+                Coordination.open(node, "shop", RingOptions.DEFAULT).rateLimiter("r", RateLimit.of(1, ofDays(1)));
+        ToLongFunction<Grapevine> allowed = node -> IntStream.range(0, 100)
+                .filter(key -> limiter.apply(node).tryAcquire("k" + key).join().isAllowed())
+                .count();
+        cluster.deploy(limiter::apply);
+        cluster.runFor(ofSeconds(3));
+        assertThat(allowed.applyAsLong(cluster.node(0))).isEqualTo(100);
+
+        Grapevine newcomer = cluster.add();
+        newcomer.initialSync().join();
+
+        // A third of the keys move, with a standard deviation of 5.
+        assertThat(allowed.applyAsLong(newcomer)).isLessThan(55);
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
