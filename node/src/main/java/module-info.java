@@ -13,6 +13,8 @@ module dev.grapevine {
             dev.grapevine.coordination,
             dev.grapevine.testkit,
             dev.grapevine.spring,
+            dev.grapevine.caffeine,
+            dev.grapevine.grpc,
             dev.grapevine.tls,
             dev.grapevine.serf,
             dev.grapevine.redis,

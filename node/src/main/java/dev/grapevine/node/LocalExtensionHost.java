@@ -1,5 +1,6 @@
 package dev.grapevine.node;
 
+import dev.grapevine.Subscription;
 import dev.grapevine.core.Limits;
 import dev.grapevine.management.Management;
 import dev.grapevine.node.health.HealthMonitor;
@@ -9,6 +10,7 @@ import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.ring.RingRegistry;
 import dev.grapevine.node.rpc.LocalRpc;
 import dev.grapevine.node.state.Replica;
+import dev.grapevine.node.tasks.PeriodicTask;
 import dev.grapevine.node.tasks.Waits;
 import dev.grapevine.ring.GroupView;
 import dev.grapevine.ring.OwnerTable;
@@ -109,6 +111,16 @@ record LocalExtensionHost(
         StateKey stateKey = StateKey.shared(Namespaces.multiValueMap(multiValueMap), key);
         return replica.store().collectionOf(stateKey).find(key) instanceof StoredRow row
                 && row.entry().siblings().stream().anyMatch(Sibling::isExpired);
+    }
+
+    @Override
+    public <T> T listenInternally(Supplier<T> registration) {
+        return replica.listeners().internally(driver.executor(), registration);
+    }
+
+    @Override
+    public Subscription every(Duration delay, Runnable task) {
+        return PeriodicTask.start(driver, driver.executor(), delay, task);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Meters;
+import dev.grapevine.Subscription;
 import dev.grapevine.core.Limits;
 import dev.grapevine.management.Management;
 import dev.grapevine.ring.GroupView;
@@ -94,6 +95,16 @@ public interface ExtensionHost {
      * nor a majority of the clocks has ended for all nodes yet.
      */
     boolean awaitsPurge(String multiValueMap, String key);
+
+    /**
+     * Adds listeners that belong to Grapevine itself, through the public API. Those that {@code registration} adds on this thread
+     * run on the node's workers from now on, so that neither the application's executor nor its setup callback can hold them up.
+     * Calls must not be nested.
+     */
+    <T> T listenInternally(Supplier<T> registration);
+
+    /** Like {@link Grapevine#every}, on the node's workers instead of the application's executor. */
+    Subscription every(Duration delay, Runnable task);
 
     /** Returns the extension with this name, and creates it if there is none. */
     Extension attach(String name, Supplier<Extension> factory);

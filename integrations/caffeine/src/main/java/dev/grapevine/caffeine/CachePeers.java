@@ -12,6 +12,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.ExtensionHost;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,13 +64,14 @@ final class CachePeers implements AutoCloseable {
         this.clear = clear;
         this.expiry = expiry;
         this.crashes = new Crashes(node);
-        subscriptions = List.of(
+        ExtensionHost host = ExtensionHost.of(node);
+        subscriptions = host.listenInternally(() -> List.of(
                 node.onMember(this::onMember),
                 state.onKeyChange(key, this::onAnnounced),
                 state.onKeyChange(APPLICATION, this::onAnnounced),
                 state.onKeyChange(Crashes.KEY, this::onCrashReport),
                 state.onKeyChange(removedKey, this::onRemovalReport),
-                node.every(GradualExpiry.TICK, this::tick));
+                host.every(GradualExpiry.TICK, this::tick)));
         synchronized (this) {
             for (Member member : node.members()) {
                 if (member.isLive()) unconfirmed.add(member.name());

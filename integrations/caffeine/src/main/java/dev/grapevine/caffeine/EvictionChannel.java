@@ -10,6 +10,7 @@ import dev.grapevine.Topic;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.runtime.ExtensionHost;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -49,11 +50,12 @@ final class EvictionChannel implements AutoCloseable {
             evict.accept(KeyIds.ANY);
         });
         this.peers = new CachePeers(node, topic.name(), clear, expiry);
-        this.subscriptions = List.of(
-                topic.onMessage(this::onMessage),
-                topic.onLost(this::onLost),
-                node.onMember(this::onMember),
-                node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted));
+        this.subscriptions = ExtensionHost.of(node)
+                .listenInternally(() -> List.of(
+                        topic.onMessage(this::onMessage),
+                        topic.onLost(this::onLost),
+                        node.onMember(this::onMember),
+                        node.state().nodeState(Codec.STRING).onKeyChange(topic.name(), this::onHasEvicted)));
         this.healthCheck = node.onHealthCheck(new NodeHealth.Check() {
             @Override
             public List<NodeHealth.Reason> reasons() {

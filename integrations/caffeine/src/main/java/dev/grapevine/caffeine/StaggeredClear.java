@@ -3,6 +3,7 @@ package dev.grapevine.caffeine;
 import com.github.benmanes.caffeine.cache.Cache;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Subscription;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,7 @@ final class StaggeredClear implements AutoCloseable {
                 .count();
         long offset = Integer.toUnsignedLong(name.hashCode() * 0x9E3779B9) * WINDOW_MILLIS >>> 32;
         long delay = (offset + rank * WINDOW_MILLIS / (others.size() + 1)) % WINDOW_MILLIS;
-        timer = node.every(Duration.ofMillis(delay + 1), () -> run(reason));
+        timer = ExtensionHost.of(node).every(Duration.ofMillis(delay + 1), () -> run(reason));
     }
 
     private void run(String reason) {

@@ -3,6 +3,7 @@ package dev.grapevine.grpc;
 import dev.grapevine.Grapevine;
 import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.Subscription;
+import dev.grapevine.runtime.ExtensionHost;
 import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
@@ -60,10 +61,12 @@ final class ServiceResolver extends NameResolver {
     public void start(Listener2 listener) {
         this.listener = listener;
         if (!node.isClosed()) {
-            subscriptions.add(node.services().onChange(name -> {
+            ExtensionHost host = ExtensionHost.of(node);
+            subscriptions.add(host.listenInternally(() -> node.services().onChange(name -> {
                 if (name.equalsIgnoreCase(service)) context.execute(this::refresh);
-            }));
-            subscriptions.add(node.onMember(change -> context.execute(this::refresh))); // owners may have moved
+            })));
+            // The owners of keys may have moved.
+            subscriptions.add(host.listenInternally(() -> node.onMember(change -> context.execute(this::refresh))));
             node.initialSync(SYNC_TIMEOUT).whenComplete((done, timeout) -> context.execute(this::onSynced));
         }
         refresh();

@@ -29,6 +29,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -158,6 +161,30 @@ class GrpcIT {
         eventually(() -> assertThat(KEYS.stream().map(key -> call(channel, key)))
                 .containsOnly(members)
                 .isEqualTo(KEYS.stream().map(key -> ring.owner(key).orElse("")).toList()));
+    }
+
+    @Test
+    void aChannelFindsNewInstancesWhileTheListenerExecutorIsBusy() throws IOException {
+        ExecutorService onlyThread = Executors.newSingleThreadExecutor();
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        onlyThread.execute(busy::join);
+        cleanUps.add(onlyThread::close);
+        cleanUps.add(() -> busy.complete(null));
+        Grapevine node = Grapevine.builder("busy")
+                .seeds(client.address().toString())
+                .executor(onlyThread)
+                .start();
+        cleanUps.add(node::kill);
+        NameResolverRegistry own = new NameResolverRegistry();
+        own.register(new GrapevineNameResolverProvider(node));
+        ManagedChannel channel =
+                open(Grpc.newChannelBuilder("grapevine:///orders", InsecureChannelCredentials.create(), own)
+                        .defaultLoadBalancingPolicy("round_robin"));
+        assertThatThrownBy(() -> call(channel)).hasMessageContaining("no healthy instance");
+        serve("a");
+        awaitReaches(channel, "a");
+        serve("b");
+        awaitReaches(channel, "a", "b");
     }
 
     @ParameterizedTest

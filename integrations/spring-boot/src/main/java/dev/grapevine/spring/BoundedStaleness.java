@@ -52,8 +52,8 @@ final class BoundedStaleness implements AutoCloseable {
         this.node = node;
         host = ExtensionHost.of(node);
         lastMembers = node.members();
-        failures = node.onMember(change -> lastFailureNanos());
-        renewals = node.every(TICK, this::renew);
+        failures = host.listenInternally(() -> node.onMember(change -> lastFailureNanos()));
+        renewals = host.every(TICK, this::renew);
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.grapevine.Service;
 import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.Subscription;
 import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.ExtensionHost;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -32,9 +33,10 @@ final class ServiceCatalog implements AutoCloseable {
     ServiceCatalog(Grapevine node, @Nullable String zone) {
         this.node = node;
         this.zone = zone;
-        subscription = node.services().onChange(name -> {
-            if (refresh(name)) listener.run();
-        });
+        subscription = ExtensionHost.of(node)
+                .listenInternally(() -> node.services().onChange(name -> {
+                    if (refresh(name)) listener.run();
+                }));
         node.services().names().forEach(this::refresh);
     }
 

@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Subscription;
 import dev.grapevine.WriteResult;
+import dev.grapevine.runtime.ExtensionHost;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -80,7 +81,7 @@ final class ServiceRegistrar
                 ? () -> true
                 : new WebServerProbe(local, properties.healthCheckTimeout())::answers;
         this.isWanted = local.isAutoRegistered();
-        node.services().onChange(this::onServiceChanged);
+        ExtensionHost.of(node).listenInternally(() -> node.services().onChange(this::onServiceChanged));
     }
 
     private void onServiceChanged(String name) {

@@ -17,6 +17,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -66,6 +69,11 @@ class DiscoveryIT {
                 ANSWER.get().join(); // ignores interrupts, like a socket
                 return (HEALTHY.get() ? Health.up() : Health.down()).build();
             };
+        }
+
+        @Bean(defaultCandidate = false)
+        ExecutorService onlyThread() {
+            return Executors.newSingleThreadExecutor();
         }
 
         /** Not in the readiness group. */
@@ -126,6 +134,19 @@ class DiscoveryIT {
 
     private void awaitHealthy(String service, int count) {
         await().untilAsserted(() -> assertThat(near.services().healthy(service)).hasSize(count));
+    }
+
+    @Test
+    void theLoadBalancerFindsNewInstancesWhileTheListenerExecutorIsBusy() {
+        start("grapevine.executor=onlyThread");
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        shop.getBean("onlyThread", Executor.class).execute(busy::join);
+        try {
+            near.services().register(Service.named("orders").port(1));
+            awaitChosen(1);
+        } finally {
+            busy.complete(null);
+        }
     }
 
     @Test

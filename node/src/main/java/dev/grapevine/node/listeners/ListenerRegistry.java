@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The subscriptions of a node. Each has its own {@link Queue}, so none delays another. Thread-safe. */
@@ -59,6 +60,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
     private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
     private final SubscribedTopics subscribedTopics = new SubscribedTopics();
     private final AtomicLong lastSubscriberId = new AtomicLong();
+    private final ThreadLocal<Executor> internalExecutor = new ThreadLocal<>(); // set during internally()
     private final RecentFaults drops = new RecentFaults();
     private volatile List<Reason> stalls = List.of();
     // The rest is guarded by this.
@@ -124,7 +126,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
             // The events that came after those were not kept, and may have been messages of this topic.
             if (startupEvents.size() == MAX_STARTUP_EVENTS)
                 offer(byTopic.getOrDefault(topic, List.of()), new TopicEvent.Missed(0));
-            if (driver != null) subscriber.queue().open(driver.listenerExecutor());
+            open(subscriber.queue());
         }
 
         return () -> {
@@ -204,11 +206,27 @@ public final class ListenerRegistry implements NodeHealth.Check {
                     List.of(subscriber.description()),
                     "a listener for " + subscriber.description() + " may have missed events, since "
                             + MAX_STARTUP_EVENTS + " came before it: add it before the setup callback waits"));
-        if (driver != null) subscriber.queue().open(driver.listenerExecutor());
+        open(subscriber.queue());
         return () -> {
             subscribers.remove(subscriber);
             subscriber.queue().close();
         };
+    }
+
+    private synchronized void open(Queue queue) {
+        Executor internal = internalExecutor.get();
+        if (internal != null) queue.open(internal);
+        else if (driver != null) queue.open(driver.listenerExecutor());
+    }
+
+    /** Treats the listeners that {@code registration} adds on this thread like those of {@link #addInternal}. */
+    public <T> T internally(Executor executor, Supplier<T> registration) {
+        internalExecutor.set(executor);
+        try {
+            return registration.get();
+        } finally {
+            internalExecutor.remove();
+        }
     }
 
     /** Starts calling the listeners. */

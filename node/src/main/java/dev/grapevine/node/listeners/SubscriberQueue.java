@@ -74,7 +74,9 @@ public final class SubscriberQueue implements ListenerRegistry.Queue {
 
     @Override
     public void open(Executor executor) {
-        this.executor = executor;
+        synchronized (this) {
+            if (this.executor == null) this.executor = executor;
+        }
         schedule();
     }
 
