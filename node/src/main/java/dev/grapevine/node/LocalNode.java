@@ -157,7 +157,9 @@ final class LocalNode implements Grapevine {
         // What most features use.
         resources = new NodeResources(name, config.seedProviders, config.arbiter, config.backingStore, store, recorder);
         members = new MemberList(name, machine, driver, router::version, router::live);
-        FailingOperations operations = new FailingOperations(driver::machineNanos, members::isDown);
+        FailingOperations operations = new FailingOperations(
+                driver::machineNanos,
+                peer -> machine.membership().member(peer) instanceof Member member && !member.isLive());
         meters = new LocalMeters(driver, machine);
         decodingFailures = new DecodingFailures(name, driver, listeners, members::all);
         if (store != null) store.reportTo(driver, meters);

@@ -51,7 +51,8 @@ public final class FailingOperations implements NodeHealth.Check {
      */
     private record Streak(long firstNanos, long lastNanos, int excess, String error, boolean isPeerGone) {
         Streak plus(Streak next) {
-            return new Streak(firstNanos, next.lastNanos, Math.min(excess + 1, MAX_EXCESS), next.error, false);
+            return new Streak(
+                    firstNanos, next.lastNanos, Math.min(excess + 1, MAX_EXCESS), next.error, next.isPeerGone);
         }
 
         @Nullable
@@ -68,7 +69,10 @@ public final class FailingOperations implements NodeHealth.Check {
     private final Predicate<String> isDown;
     private final Map<Operation, Streak> streaks = new ConcurrentHashMap<>();
 
-    /** @param isDown tells whether a member has failed or left, which is no fault of this node */
+    /**
+     * @param isDown tells whether a member has failed or left, which is no fault of this node. It is called only on the event
+     *     loop, since {@link #reasons} must not wait for a loop that has stalled
+     */
     public FailingOperations(LongSupplier machineNanos, Predicate<String> isDown) {
         this.isDown = isDown;
         this.machineNanos = machineNanos;
@@ -79,8 +83,10 @@ public final class FailingOperations implements NodeHealth.Check {
         if (outcome instanceof RpcProtocol.Result result && result.status() == RpcStatus.NOT_OWNER)
             return; // one attempt of several, as in every hand-off
         String error = errorOf(command, outcome);
-        if (error != null) onFailure(operationOf(command), error, startNanos);
-        else if (!streaks.isEmpty()) {
+        if (error != null) {
+            boolean isPeerGone = command instanceof RpcCommand.Request request && isDown.test(request.member());
+            onFailure(operationOf(command), error, startNanos, isPeerGone);
+        } else if (!streaks.isEmpty()) {
             onSuccess(operationOf(command));
             if (command instanceof RpcCommand.Request request) streaks.remove(routing(request.handler()));
             if (command instanceof SyncCommand.Await) streaks.remove(operationOf(command)); // it is needed only once
@@ -130,8 +136,13 @@ public final class FailingOperations implements NodeHealth.Check {
     }
 
     private void onFailure(Operation operation, String error, long startNanos) {
+        onFailure(operation, error, startNanos, false);
+    }
+
+    private void onFailure(Operation operation, String error, long startNanos, boolean isPeerGone) {
         if (streaks.size() < MAX_STREAKS || streaks.containsKey(operation))
-            streaks.merge(operation, new Streak(startNanos, machineNanos.getAsLong(), 1, error, false), Streak::plus);
+            streaks.merge(
+                    operation, new Streak(startNanos, machineNanos.getAsLong(), 1, error, isPeerGone), Streak::plus);
     }
 
     private static Operation operationOf(Command command) {
@@ -197,8 +208,7 @@ public final class FailingOperations implements NodeHealth.Check {
         streaks.forEach((operation, streak) -> {
             if (!streak.isPeerGone
                     && !isOlder(streak, HealthMonitor.RECENT_SECONDS)
-                    && streak.lastNanos - streak.firstNanos >= TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS)
-                    && !isDown.test(operation.peer))
+                    && streak.lastNanos - streak.firstNanos >= TimeUnit.SECONDS.toNanos(HealthMonitor.STALL_SECONDS))
                 reasons.add(new Reason(
                         operation.kind,
                         List.of(operation.name),

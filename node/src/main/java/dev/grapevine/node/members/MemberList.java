@@ -95,11 +95,6 @@ public final class MemberList {
                         : driver.read(() -> machine.membership().member(name)));
     }
 
-    /** Returns whether a member is listed, and has failed or left. */
-    public boolean isDown(String name) {
-        return snapshot().find(name) instanceof Member member && !member.isLive();
-    }
-
     /** Returns the number of alive or suspect members. */
     public int live() {
         return live.getAsInt();
