@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.text.ParseException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -98,6 +100,41 @@ class ListenerIT {
                 assertThat(b.state().counter("visits").value()).isEqualTo(5);
                 assertThat(heard.poll(10, TimeUnit.SECONDS)).isEqualTo(5);
             }
+        }
+    }
+
+    /** Throws a checked exception without declaring it, as Kotlin code does. */
+    @SuppressWarnings("unchecked")
+    private static <E extends Throwable> void throwUndeclared(Throwable error) throws E {
+        throw (E) error;
+    }
+
+    @Test
+    void aSetupCallbackThatThrowsACheckedExceptionStopsItsNode() {
+        CompletableFuture<Grapevine> started = new CompletableFuture<>();
+        CompletableFuture<Boolean> disconnected = new CompletableFuture<>();
+        SeedProvider registry = new SeedProvider() {
+            @Override
+            public List<String> seeds(Context node) {
+                return List.of();
+            }
+
+            @Override
+            public void disconnect() {
+                disconnected.complete(true);
+            }
+        };
+        ParseException error = new ParseException("no date", 0);
+
+        assertThatThrownBy(() -> local("a").seedProvider(registry).start(node -> {
+                    started.complete(node);
+                    throwUndeclared(error);
+                }))
+                .isSameAs(error);
+
+        try (Grapevine a = started.join()) {
+            assertThat(a.isClosed()).isTrue();
+            assertThat(disconnected).isDone();
         }
     }
 

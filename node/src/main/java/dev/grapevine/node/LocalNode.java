@@ -335,7 +335,12 @@ final class LocalNode implements Grapevine {
         if (logger != null) logger.explainAlone(discovery::problems);
         discovery.expect(config.seeds());
         readiness.start(health, driver.executor());
-        setup.accept(this);
+        try {
+            setup.accept(this);
+        } catch (Throwable e) { // a callback in Kotlin may throw a checked exception
+            kill();
+            throw e;
+        }
         rpc.onSetupEnded();
         listeners.open(driver);
         discovery.start();
