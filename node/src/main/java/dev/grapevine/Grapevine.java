@@ -661,6 +661,8 @@ public interface Grapevine extends AutoCloseable {
          * NO_HANDLER} meanwhile: it waits for its handler, within its timeout. A handler can be called as soon as it is
          * registered. If the callback throws, the node stops as in a crash.
          *
+         * <p>The node contacts its seeds once the callback returns, or calls {@code initialSync} or {@code awaitMembers}.
+         *
          * @param setup called with the node before any event is delivered, so the listeners it adds miss nothing. It
          *     should add them before it waits: one that is added after 16,384 events misses the later ones, which health reports
          */

@@ -103,6 +103,14 @@ class ListenerIT {
         }
     }
 
+    @Test
+    void aSetupCallbackMayWaitForMembers() {
+        try (Grapevine a = local("a").start();
+                Grapevine b = local("b").seeds(seed(a)).start(node -> node.awaitMembers(2, Duration.ofSeconds(10)))) {
+            assertThat(b.liveMembers()).isEqualTo(2);
+        }
+    }
+
     /** Throws a checked exception without declaring it, as Kotlin code does. */
     @SuppressWarnings("unchecked")
     private static <E extends Throwable> void throwUndeclared(Throwable error) throws E {

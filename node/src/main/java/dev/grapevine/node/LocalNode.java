@@ -415,6 +415,8 @@ final class LocalNode implements Grapevine {
     private boolean waitFor(BooleanSupplier condition, Duration timeout) {
         Duration wait = Duration.ofNanos(Waits.toNanos(timeout));
         Waits.throwIfClosed(driver, "wait for members");
+        if (!discovery.isStarted())
+            discovery.start(); // the setup callback would wait for seeds that it has not contacted
         try {
             if (driver.await(condition, wait)) return true;
             Waits.throwIfClosed(driver, "wait for members");

@@ -106,6 +106,10 @@ public final class SeedDiscovery implements NodeHealth.Check {
         for (SeedPoller poller : pollers) driver.executor().execute(poller::poll);
     }
 
+    public boolean isStarted() {
+        return isStarted.get();
+    }
+
     /** Describes what is wrong with the providers and the seeds' names; empty if nothing is. Does not block. */
     public String problems() {
         return Stream.concat(pollers.stream().map(SeedPoller::problem).filter(Objects::nonNull), dnsProblem().stream())
