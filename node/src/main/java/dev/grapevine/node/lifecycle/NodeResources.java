@@ -59,7 +59,7 @@ public final class NodeResources {
         for (Runnable disconnect : disconnects) {
             try {
                 disconnect.run();
-            } catch (RuntimeException e) {
+            } catch (Exception e) { // one in Kotlin may throw a checked exception
                 LOG.warn("{}: a seed provider, the arbiter or the backing store failed to disconnect", name, e);
             }
         }

@@ -173,28 +173,12 @@ public final class ListenerRegistry implements NodeHealth.Check {
     /** Adds a listener that loses nothing: if it falls behind, events with the same key are merged. */
     public <E extends Event> Subscription addCoalescing(
             Coalescing<E> coalescing, Predicate<? super E> filter, Consumer<? super E> listener) {
-        return add(subscriberOf(coalescing, filter, listener));
-    }
-
-    /**
-     * Like {@link #addCoalescing}, for a listener of this library. It runs on this executor from now on, so that neither the
-     * application's executor nor its setup callback can hold it up.
-     */
-    public <E extends Event> void addInternal(
-            Executor executor, Coalescing<E> coalescing, Predicate<? super E> filter, Consumer<? super E> listener) {
-        Subscriber subscriber = subscriberOf(coalescing, filter, listener);
-        subscriber.queue().open(executor);
-        add(subscriber);
-    }
-
-    private <E extends Event> Subscriber subscriberOf(
-            Coalescing<E> coalescing, Predicate<? super E> filter, Consumer<? super E> listener) {
         Class<E> type = coalescing.type();
-        return new Subscriber(
+        return add(new Subscriber(
                 type.getSimpleName(),
                 event -> type.isInstance(event) && filter.test(type.cast(event)),
                 new ListenerQueue(event -> listener.accept(type.cast(event)), coalescing, maxQueueBytes, limits),
-                event -> {});
+                event -> {}));
     }
 
     private synchronized Subscription add(Subscriber subscriber) {
@@ -219,7 +203,10 @@ public final class ListenerRegistry implements NodeHealth.Check {
         else if (driver != null) queue.open(driver.listenerExecutor());
     }
 
-    /** Treats the listeners that {@code registration} adds on this thread like those of {@link #addInternal}. */
+    /**
+     * Adds listeners of this library. Those that {@code registration} adds on this thread run on this executor from now on, so
+     * that neither the application's executor nor its setup callback can hold them up.
+     */
     public <T> T internally(Executor executor, Supplier<T> registration) {
         internalExecutor.set(executor);
         try {

@@ -101,23 +101,27 @@ public final class LocalServiceRegistry implements ServiceRegistry {
         this.state = replicated.unrestrictedNodeState("", TEXT);
         this.registrations = replicated.unrestrictedNodeState(PREFIX, TEXT);
         this.reaper = new ServiceReaper(memberList, isClosed, driver, rpc, this::refreshAll);
-        listeners.addInternal(
+        listeners.internally(
                 driver.executor(),
-                // Merging a rename would lose a name that the index may list.
-                Coalescing.newest(Changed.class, change -> List.of(change.key(), namesIn(change))),
-                change -> !change.key().isShared() && change.key().name().startsWith(PREFIX) && hasNewValue(change),
-                this::serviceChanged);
-        listeners.addInternal(
-                driver.executor(),
-                Coalescing.newest(Changed.class, Changed::key),
-                change -> !change.key().isShared() && change.key().name().equals(NODE_CHECKS) && hasNewValue(change),
-                change -> nodeChecksChanged(change.key().owner()));
-        listeners.addInternal(driver.executor(), Coalescing.MEMBERS, change -> true, this::memberChanged);
-        listeners.addInternal(
-                driver.executor(),
-                Coalescing.newest(SelfChanged.class, SelfChanged::getClass),
-                change -> true,
-                this::selfChanged);
+                () -> List.of(
+                        listeners.addCoalescing(
+                                // Merging a rename would lose a name that the index may list.
+                                Coalescing.newest(Changed.class, change -> List.of(change.key(), namesIn(change))),
+                                change -> !change.key().isShared()
+                                        && change.key().name().startsWith(PREFIX)
+                                        && hasNewValue(change),
+                                this::serviceChanged),
+                        listeners.addCoalescing(
+                                Coalescing.newest(Changed.class, Changed::key),
+                                change -> !change.key().isShared()
+                                        && change.key().name().equals(NODE_CHECKS)
+                                        && hasNewValue(change),
+                                change -> nodeChecksChanged(change.key().owner())),
+                        listeners.addCoalescing(Coalescing.MEMBERS, change -> true, this::memberChanged),
+                        listeners.addCoalescing(
+                                Coalescing.newest(SelfChanged.class, SelfChanged::getClass),
+                                change -> true,
+                                this::selfChanged)));
         for (Member member : memberList.all()) refreshAll(member.name());
         reaper.registerHandler();
         meters.add(this::addMetrics);
