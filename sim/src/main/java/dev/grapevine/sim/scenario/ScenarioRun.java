@@ -371,7 +371,9 @@ public final class ScenarioRun {
         Expectations expect = scenario.expect;
         expectWithin("joined-within", joinedAtNanos < 0 ? -1 : joinedAtNanos - lastStartNanos);
         expectWithin("converged-within", convergedAtNanos < 0 ? -1 : convergedAtNanos - lastFaultNanos);
-        if (!scenario.writes.isEmpty()) {
+        if (scenario.writes.isEmpty())
+ notMeasured("the scenario has no writes", "state-converged-within", "state-stale-at-most");
+ else {
             expectWithin("state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
             expectWithin("state-stale-at-most", state.maxStalenessNanos());
         }
@@ -379,14 +381,20 @@ public final class ScenarioRun {
         long up = sim.hosts().stream().filter(Host::isUp).count();
         double idleSeconds = Math.min(60, scenario.durationNanos / 1e9);
         expectAtMost("idle-bytes", (bytesSent() - bytesBeforeLastMinute) / idleSeconds / Math.max(1, up));
-        expectAtMost("growth", days.growth());
+        if (days.growth() > 0) expectAtMost("growth", days.growth());
+        else notMeasured("the run is shorter than three days", "growth");
         if (expect.has("memory-ratio")) checkMemoryRatio(expect.limit("memory-ratio"));
         boolean allDetected = runMetrics.undetected() == 0;
-        expectWithin("detect-median", allDetected ? runMetrics.pairDetection.quantile(0.5) : -1);
-        expectWithin("detect-p999", allDetected ? runMetrics.pairDetection.quantile(0.999) : -1);
+        if (allDetected && runMetrics.pairDetection.size() == 0)
+            notMeasured("no node stayed down until its crash was detected", "detect-median", "detect-p999");
+        else {
+            expectWithin("detect-median", allDetected ? runMetrics.pairDetection.quantile(0.5) : -1);
+            expectWithin("detect-p999", allDetected ? runMetrics.pairDetection.quantile(0.999) : -1);
+        }
         expectAtMost("false-positives-by-healthy", runMetrics.falseByHealthy);
         expectAtMost("false-positives", runMetrics.falseByHealthy + runMetrics.falseByUnhealthy);
-        expectAtMost("seed-share", seedShare);
+        if (seedShare >= 0) expectAtMost("seed-share", seedShare);
+        else notMeasured("the nodes never all knew each other", "seed-share");
         if (expect.exactlyFaulty()) checkExactlyFaulty();
     }
 
@@ -413,6 +421,12 @@ public final class ScenarioRun {
                 "memory-ratio",
                 largest + " uses " + largestBytes + " bytes, " + smallest + " " + Footprint.of(smallest.machine())
                         + ": " + breakdown);
+    }
+
+    /** A goal without a measurement is not met. Only the run can tell, since a fault may be left to chance. */
+    private void notMeasured(String reason, String... goals) {
+        for (String goal : goals)
+            if (scenario.expect.has(goal)) runMetrics.violation(goal, "not measured, because " + reason);
     }
 
     /** @param nanos the measured duration; -1 if the event did not occur */

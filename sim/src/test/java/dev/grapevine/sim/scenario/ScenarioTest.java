@@ -292,7 +292,8 @@ class ScenarioTest {
     @Tag("slow")
     void cpuStarvationCausesNoFalsePositives(int percent) {
         String starved = "[{ kind = starve, at = 15s, for = 1m, hosts = \"%d%%\" }]".formatted(percent);
-        Map<String, String> overrides = Map.of("nodes", "20", "duration", "90s", "faults", starved);
+        // These faults replace the crash, so there is no detection to measure.
+        Map<String, String> overrides = Map.of("nodes", "20", "duration", "90s", "faults", starved, "expect.detect-p999", "null");
         for (long seed = 1; seed <= TestRuns.size(1, 3); seed++)
             assertThat(new ScenarioRun(Scenario.read("overload", seed, overrides))
                             .run()
@@ -414,5 +415,39 @@ class ScenarioTest {
         Map<?, ?> byZone = (Map<?, ?>) metrics.get("bytesByZone");
         assertThat(byZone).hasSize(4);
         assertThat(metrics.get("bytesBetweenZones")).isEqualTo((Long) byZone.get("z0-z1") + (Long) byZone.get("z1-z0"));
+    }
+
+    @ParameterizedTest(name = "{0} with {1}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "state-converged-within = 1m | []",
+                "state-stale-at-most = 1m    | []",
+                "growth = 2                  | []",
+                "detect-median = 1m          | []",
+                "detect-p999 = 1m            | [{ kind = crash, at = 2s, chance = 0 }]"
+            })
+    void aGoalWithNothingToMeasureIsNotMet(String goal, String faults) throws IOException {
+        String source = file("nodes = 3, duration = 20s, faults = " + faults + ", expect { " + goal + " }");
+        assertThat(new ScenarioRun(Scenario.read(source, 1, Map.of())).run().violations())
+                .singleElement()
+                .asString()
+                .startsWith(goal.split(" ")[0])
+                .contains("not measured");
+    }
+
+    @Test
+    void theDetectionOfACrashCountsAlthoughTheNodeHasRestarted() throws IOException {
+        String source = file("""
+                nodes = 3
+                duration = 40s
+                faults = [{ kind = crash, at = 5s, for = 25s }]
+                expect { detect-median = 1ns, detect-p999 = 25s }
+                """);
+        assertThat(new ScenarioRun(Scenario.read(source, 1, Map.of())).run().violations())
+                .singleElement()
+                .asString()
+                .startsWith("detect-median")
+                .contains("expected at most");
     }
 }
