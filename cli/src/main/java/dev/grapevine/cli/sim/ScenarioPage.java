@@ -115,7 +115,9 @@ final class ScenarioPage {
             else if (map.containsKey("mean")) rates.add(row(name, map));
             else {
                 List<List<String>> table = name.equals("bytesByZone") ? zones : counts;
-                map.forEach((kind, count) -> table.add(List.of(String.valueOf(kind), Numbers.format(count))));
+                map.forEach((kind, count) -> {
+ if (!Long.valueOf(0).equals(count)) table.add(List.of(String.valueOf(kind), Numbers.format(count)));
+});
             }
         });
         scalars.put("trace hash", result.hash());

@@ -25,6 +25,9 @@ public record Run(String source, String scenarioText, Map<String, String> settin
     /** The time of something that was due, but did not happen before the run ended. */
     public static final String NEVER = "never";
 
+    /** The only metrics that a run does not list from its start, but once there is traffic. */
+    private static final String ZONE_PAIR = "bytesByZone\\.z\\d+-z\\d+";
+
     private static final long SLICE_NANOS = 1_000_000_000L;
 
     /**
@@ -81,7 +84,7 @@ public record Run(String source, String scenarioText, Map<String, String> settin
             boolean topLevel = group.equals(metric);
             boolean known = available.containsKey(group)
                     && (available.get(group) instanceof Map<?, ?> parts
-                            ? !topLevel && (parts.isEmpty() || parts.containsKey(metric.substring(group.length() + 1)))
+                            ? !topLevel && (metric.matches(ZONE_PAIR) || parts.containsKey(metric.substring(group.length() + 1)))
                             : topLevel);
             if (known) continue;
             List<String> names = new ArrayList<>();

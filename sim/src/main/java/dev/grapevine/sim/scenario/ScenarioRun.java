@@ -2,6 +2,7 @@ package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
 import dev.grapevine.ring.RingCommand;
 import dev.grapevine.sim.CommandResult;
@@ -210,7 +211,8 @@ public final class ScenarioRun {
         metrics.put("seedShare", seedShare < 0 ? null : seedShare);
         if (days.growth() > 0) metrics.put("days", days.rows());
         Map<String, Object> events = new LinkedHashMap<>();
-        runMetrics.events.forEach((kind, count) -> events.put(kind.name().toLowerCase(java.util.Locale.ROOT), count));
+        for (MembershipEvent.Kind kind : MembershipEvent.Kind.values())
+ events.put(kind.name().toLowerCase(java.util.Locale.ROOT), runMetrics.events.getOrDefault(kind, 0L));
         metrics.put("memberEvents", events);
         if (ring != null) {
             ownership.addMetrics(metrics);
