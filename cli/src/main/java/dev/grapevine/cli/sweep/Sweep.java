@@ -102,6 +102,9 @@ public final class Sweep {
         if (seeds < 1 || seeds != count) throw Axis.invalid(file.getValue("seeds"), "seeds must be a positive integer");
         metrics = file.hasPath("metrics") ? List.copyOf(file.getStringList("metrics")) : DEFAULT_METRICS;
         if (metrics.isEmpty()) throw Axis.invalid(file.getValue("metrics"), "metrics must not be empty");
+        for (String metric : metrics)
+            if (metrics.indexOf(metric) != metrics.lastIndexOf(metric))
+                throw Axis.invalid(file.getValue("metrics"), "metrics lists " + metric + " twice");
         ConfigValue vary = file.hasPath("vary")
                 ? file.getValue("vary")
                 : ConfigFactory.empty().root();
@@ -118,6 +121,7 @@ public final class Sweep {
                     .equals(grids.getFirst().point(0).keySet()))
                 throw Axis.invalid(grid, "all sections of vary need the same keys");
         }
+        if (grids.isEmpty()) throw Axis.invalid(vary, "vary must not be an empty list");
     }
 
     /**

@@ -71,6 +71,8 @@ class SweepTest {
                 "metrics = [memberEvents.joined, seedShare.max]     | unknown metric seedShare.max",
                 "metrics = [memberEvents.faild]                     | unknown metric memberEvents.faild",
                 "set.zones = 2, metrics = [bytesByZone.z0-z1, bytesByZone.z0] | unknown metric bytesByZone.z0:",
+                "metrics = [seedShare, seedShare]                   | metrics lists seedShare twice",
+                "vary = []                                          | vary must not be an empty list",
                 "seeds = 1.5                                        | a positive integer",
                 "vary { network.loss = [2] }                        | network.loss must be between 0 and 1: 2",
                 "vary = [{ nodes = 5 }, { network.loss = 0 }]       | the same keys",
