@@ -6,9 +6,11 @@ import dev.grapevine.cli.output.Page;
 import dev.grapevine.membership.Status;
 import dev.grapevine.sim.replay.ClusterReplay;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Renders a cluster replay: each node's membership view, and the propagation of each rumor. */
@@ -36,7 +38,7 @@ final class ClusterPage {
         addMatrix(page, result);
         result.rumors().stream()
                 .limit(MAX_RUMORS)
-                .forEach(rumor -> addRumor(page, rumor, result.nodes().size()));
+                .forEach(rumor -> addRumor(page, rumor, result.nodes()));
         if (result.rumors().size() > MAX_RUMORS)
             page.plain("... and " + (result.rumors().size() - MAX_RUMORS) + " more rumors; use --json to see all");
         page.script("cluster", "The cluster over time", data(replay, result));
@@ -87,13 +89,22 @@ final class ClusterPage {
         };
     }
 
-    private static void addRumor(Page page, ClusterResult.RumorRow rumor, int nodes) {
+    private static void addRumor(Page page, ClusterResult.RumorRow rumor, List<ClusterResult.NodeRow> recordings) {
         List<ClusterResult.DeliveryRow> deliveries = rumor.deliveries();
         double startSeconds = deliveries.getFirst().seconds();
+        // A node has a recording for each of its starts, and may receive the rumor in several of them.
+        Set<String> nodes = new HashSet<>();
+        double lastSeconds = startSeconds;
+        for (ClusterResult.DeliveryRow delivery : deliveries)
+            if (nodes.add(delivery.node())) lastSeconds = delivery.seconds();
+        int reached = nodes.size();
+        for (ClusterResult.NodeRow recording : recordings)
+            if (recording.startSeconds() <= lastSeconds && recording.endSeconds() >= startSeconds)
+                nodes.add(recording.name());
         page.plain("\n" + Output.bold("Rumor " + rumor.key() + " of " + rumor.origin()) + ", " + rumor.payloadBytes()
                 + " bytes: reached "
-                + deliveries.size() + " of " + nodes + " nodes within "
-                + Numbers.millis(1e3 * (deliveries.getLast().seconds() - startSeconds)));
+                + reached + " of " + nodes.size() + " nodes within "
+                + Numbers.millis(1e3 * (lastSeconds - startSeconds)));
         page.propagationTree(
                 deliveries.stream()
                         .map(delivery -> new Page.Step(

@@ -73,7 +73,7 @@ window.cluster = (container, data) => {
     li.textContent = t.toFixed(3) + " s  " + data.nodes[observer].name + ": " + data.members[member] + " " + (status ? statusNames[status] : "reaped") + (reason ? " (" + reason + ")" : "");
     $("events").append(li);
   }
-  data.rumors.forEach((rumor, i) => $("which").append(new Option(rumor.key + " of " + rumor.origin + ", " + rumor.deliveries.length + " nodes", i)));
+  data.rumors.forEach((rumor, i) => $("which").append(new Option(rumor.key + " of " + rumor.origin + ", " + new Set(rumor.deliveries.map(h => data.nodes[h.n].name)).size + " nodes", i)));
   $("at").oninput = () => { at = $("at").value / 1000 * end; draw(); };
   $("which").onchange = draw;
   let timer = 0;

@@ -197,6 +197,18 @@ class ClusterReplayIT {
     }
 
     @Test
+    void aRumorIsMeasuredAgainstTheNodesThatRanAtItsTime(@TempDir Path recordings) {
+        try (Grapevine node = Grapevine.builder("restarted").record(recordings).start()) {
+            node.gossip(Codec.STRING, "a rumor").join();
+        }
+        for (String name : List.of("restarted", "successor"))
+            Grapevine.builder(name).record(recordings).start().close();
+        StringWriter text = new StringWriter();
+        assertThat(run(text, "replay", recordings.toString())).isZero();
+        assertThat(text.toString()).contains("from 3 recordings", "reached 1 of 1 nodes");
+    }
+
+    @Test
     void theReportIsSelfContained() throws Exception {
         Path page = directory.resolve("page.html");
         StringWriter output = new StringWriter();
