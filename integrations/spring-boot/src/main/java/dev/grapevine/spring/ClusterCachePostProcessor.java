@@ -112,7 +112,15 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
                         || SimpleCacheManager.class.isAssignableFrom(type)
                         || TransactionAwareCacheManagerProxy.class.isAssignableFrom(type)
                         || CompositeCacheManager.class.isAssignableFrom(type))
+                && !isOfLoadBalancer(type)
                 && !Modifier.isFinal(type.getModifiers()); // the interceptor still connects its caches
+    }
+
+    /** The load balancer fills its cache with {@code put}, so the nodes would evict each other's entries without end. */
+    private static boolean isOfLoadBalancer(Class<?> type) {
+        return ClassUtils.getAllInterfacesForClassAsSet(type).stream()
+                .map(Class::getName)
+                .anyMatch("org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager"::equals);
     }
 
     private Cache connectOrWarn(Cache cache) {

@@ -42,6 +42,7 @@ import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
+import org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -576,5 +577,24 @@ class ClusterCacheIT {
                 List.of("1", "2").forEach(price -> context.getBean(Prices.class).put("apple", price)));
         logger.detachAppender(log);
         return log.list;
+    }
+
+    @Test
+    void aLoadBalancerWithAnotherRegistryKeepsItsCacheToItself() {
+        withTwoInstances(
+                application.withConfiguration(AutoConfigurations.of(LoadBalancerCacheAutoConfiguration.class)),
+                (first, second) -> {
+                    instancesOf(first).put("orders", List.of("as the first has found them"));
+                    instancesOf(second).put("orders", List.of("as the second has found them"));
+                    flush(first, second);
+                    flush(second, first);
+                    assertThat(instancesOf(first).get("orders")).isNotNull();
+                    assertThat(instancesOf(second).get("orders")).isNotNull();
+                });
+    }
+
+    private static Cache instancesOf(ApplicationContext context) {
+        return Objects.requireNonNull(context.getBean("caffeineLoadBalancerCacheManager", CacheManager.class)
+                .getCache("CachingServiceInstanceListSupplierCache"));
     }
 }
