@@ -11,6 +11,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.stereotype.Component;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -57,9 +59,10 @@ record BeanMethod(Object bean, Class<?> type, Method declared, Method invocable)
         }
     }
 
-    /** Searching Spring's own classes would only slow the start. */
+    /** Searching Spring's own classes would only slow the start. Components count, since PetClinic shares their packages. */
     static boolean isSearched(Class<?> type) {
-        return !type.getName().startsWith("org.springframework.");
+        return !type.getName().startsWith("org.springframework.")
+ || AnnotatedElementUtils.isAnnotated(ClassUtils.getUserClass(type), Component.class);
     }
 
     private static BeanMethod of(Object bean, Class<?> type, Method declared) {

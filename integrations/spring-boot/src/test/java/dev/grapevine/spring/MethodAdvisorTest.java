@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
+import org.springframework.samples.Visits;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import reactor.core.publisher.Mono;
@@ -174,5 +175,13 @@ class MethodAdvisorTest {
                 .run(context -> assertThat(
                                 cluster.await(context.getBean(Reports.class).write("7")))
                         .startsWith("lock a/7 "));
+    }
+
+    @Test
+    void anApplicationMayLiveInSpringsPackages() {
+        Groups.start(cluster);
+        application
+                .withBean(Visits.class)
+                .run(context -> assertThat(context.getBean(Visits.class).isLocked()).isTrue());
     }
 }
