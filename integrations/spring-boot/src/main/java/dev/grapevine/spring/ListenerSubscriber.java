@@ -5,9 +5,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.jackson.JacksonCodec;
 import java.lang.reflect.Type;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
@@ -25,6 +27,11 @@ record ListenerSubscriber(Grapevine node, ConfigurableListableBeanFactory beans,
         String topic = environment.resolveRequiredPlaceholders(listener.value());
         if (method.declared().getParameterCount() != 1)
             throw new IllegalArgumentException("the method must have one parameter");
+        Class<?> result = method.declared().getReturnType();
+        if (!CompletionStage.class.isAssignableFrom(result)
+                && ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null)
+            throw new IllegalArgumentException("the method must not return a " + result.getSimpleName()
+                    + ", because nothing subscribes to it. The method may block instead");
         Consumer<Object> call = beans.getBean(RunningWork.class)
                 .track(argument -> ReflectionUtils.invokeMethod(method.invocable(), method.bean(), argument));
         ResolvableType parameter = ResolvableType.forMethodParameter(method.declared(), 0, method.type());

@@ -20,6 +20,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
+import reactor.core.publisher.Mono;
 
 class ListenerIT {
     private static final List<Object> RECEIVED = new CopyOnWriteArrayList<>();
@@ -70,6 +71,13 @@ class ListenerIT {
         void twoParameters(String one, String two) {}
     }
 
+    static class Reactive {
+        @GrapevineListener("orders")
+        Mono<Void> order(String order) {
+            return Mono.fromRunnable(() -> RECEIVED.add(order));
+        }
+    }
+
     static class Codecs {
         @Bean
         Codec<Sku> skus() {
@@ -114,5 +122,14 @@ class ListenerIT {
                 .withClassLoader(new FilteredClassLoader("tools.jackson", "com.fasterxml"))
                 .withBean(Listeners.class)
                 .run(context -> assertThat(context.getStartupFailure()).hasMessageContaining("add Jackson"));
+    }
+
+    @Test
+    void aMethodWhoseWorkWouldNeverBeginFailsTheStart() {
+        application
+                .withBean(Reactive.class, Reactive::new)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("Reactive.order: the method must not return a Mono"));
     }
 }
