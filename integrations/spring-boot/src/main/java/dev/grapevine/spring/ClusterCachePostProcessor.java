@@ -79,7 +79,7 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
                     && call.getArguments()[0] instanceof String removed)
                 disconnect(((CacheManager) bean).getCache(removed));
             Object result = call.proceed();
-            return result instanceof Cache cache ? connectOrWarn(cache) : result;
+            return result instanceof Cache cache && !isOfGateway(name, cache) ? connectOrWarn(cache) : result;
         });
         return proxy.getProxy(bean.getClass().getClassLoader());
     }
@@ -121,6 +121,11 @@ final class ClusterCachePostProcessor implements SmartInstantiationAwareBeanPost
         return ClassUtils.getAllInterfacesForClassAsSet(type).stream()
                 .map(Class::getName)
                 .anyMatch("org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager"::equals);
+    }
+
+    /** So does Gateway's cache of responses. Its manager may also hold caches of the application. */
+    private static boolean isOfGateway(String manager, Cache cache) {
+        return manager.equals("gatewayCacheManager") && cache.getName().equals("response-cache");
     }
 
     private Cache connectOrWarn(Cache cache) {

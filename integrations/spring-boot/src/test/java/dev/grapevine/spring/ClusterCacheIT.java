@@ -42,6 +42,7 @@ import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
+import org.springframework.cloud.gateway.config.LocalResponseCacheAutoConfiguration;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -596,5 +597,28 @@ class ClusterCacheIT {
     private static Cache instancesOf(ApplicationContext context) {
         return Objects.requireNonNull(context.getBean("caffeineLoadBalancerCacheManager", CacheManager.class)
                 .getCache("CachingServiceInstanceListSupplierCache"));
+    }
+
+    @Test
+    void gatewaysDoNotEvictEachOthersResponses() {
+        withTwoInstances(
+                application
+                        .withConfiguration(AutoConfigurations.of(LocalResponseCacheAutoConfiguration.class))
+                        .withPropertyValues(
+                                "spring.cloud.gateway.server.webflux.filter.local-response-cache.enabled=true")
+                        .withBean(CaffeineCacheManager.class, CaffeineCacheManager::new, bean -> bean.setPrimary(true)),
+                (first, second) -> {
+                    responsesOf(first).put("/prices", "as the first has fetched them");
+                    responsesOf(second).put("/prices", "as the second has fetched them");
+                    flush(first, second);
+                    flush(second, first);
+                    assertThat(responsesOf(first).get("/prices")).isNotNull();
+                    assertThat(responsesOf(second).get("/prices")).isNotNull();
+                });
+    }
+
+    private static Cache responsesOf(ApplicationContext context) {
+        return Objects.requireNonNull(
+                context.getBean("gatewayCacheManager", CacheManager.class).getCache("response-cache"));
     }
 }
