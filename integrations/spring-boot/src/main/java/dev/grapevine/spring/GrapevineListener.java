@@ -11,7 +11,7 @@ import java.lang.annotation.Target;
 
 /**
  * Subscribes a method of a singleton bean to a {@link Topic}. Every instance of the application receives each message,
- * from before its web server starts until its node closes. A method is called for one message at a time, and may block.
+ * from before its web server starts until that has stopped. A method is called for one message at a time, and may block.
  * If it throws, that is logged and the next message follows.
  *
  * <pre>{@code
