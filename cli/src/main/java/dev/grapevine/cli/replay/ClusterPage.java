@@ -36,9 +36,7 @@ final class ClusterPage {
         for (ClusterResult.NodeRow node : result.nodes())
             if (!node.problem().isEmpty()) page.text(node.name() + " " + node.problem());
         addMatrix(page, result);
-        result.rumors().stream()
-                .limit(MAX_RUMORS)
-                .forEach(rumor -> addRumor(page, rumor, result.nodes()));
+        result.rumors().stream().limit(MAX_RUMORS).forEach(rumor -> addRumor(page, rumor, result.nodes()));
         if (result.rumors().size() > MAX_RUMORS)
             page.plain("... and " + (result.rumors().size() - MAX_RUMORS) + " more rumors; use --json to see all");
         page.script("cluster", "The cluster over time", data(replay, result));

@@ -116,8 +116,8 @@ final class ScenarioPage {
             else {
                 List<List<String>> table = name.equals("bytesByZone") ? zones : counts;
                 map.forEach((kind, count) -> {
- if (!Long.valueOf(0).equals(count)) table.add(List.of(String.valueOf(kind), Numbers.format(count)));
-});
+                    if (!Long.valueOf(0).equals(count)) table.add(List.of(String.valueOf(kind), Numbers.format(count)));
+                });
             }
         });
         scalars.put("trace hash", result.hash());

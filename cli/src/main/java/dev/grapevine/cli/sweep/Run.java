@@ -84,7 +84,9 @@ public record Run(String source, String scenarioText, Map<String, String> settin
             boolean topLevel = group.equals(metric);
             boolean known = available.containsKey(group)
                     && (available.get(group) instanceof Map<?, ?> parts
-                            ? !topLevel && (metric.matches(ZONE_PAIR) || parts.containsKey(metric.substring(group.length() + 1)))
+                            ? !topLevel
+                                    && (metric.matches(ZONE_PAIR)
+                                            || parts.containsKey(metric.substring(group.length() + 1)))
                             : topLevel);
             if (known) continue;
             List<String> names = new ArrayList<>();

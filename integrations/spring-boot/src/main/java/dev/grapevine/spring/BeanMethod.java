@@ -62,7 +62,7 @@ record BeanMethod(Object bean, Class<?> type, Method declared, Method invocable)
     /** Searching Spring's own classes would only slow the start. Components count, since PetClinic shares their packages. */
     static boolean isSearched(Class<?> type) {
         return !type.getName().startsWith("org.springframework.")
- || AnnotatedElementUtils.isAnnotated(ClassUtils.getUserClass(type), Component.class);
+                || AnnotatedElementUtils.isAnnotated(ClassUtils.getUserClass(type), Component.class);
     }
 
     private static BeanMethod of(Object bean, Class<?> type, Method declared) {

@@ -182,6 +182,7 @@ class MethodAdvisorTest {
         Groups.start(cluster);
         application
                 .withBean(Visits.class)
-                .run(context -> assertThat(context.getBean(Visits.class).isLocked()).isTrue());
+                .run(context ->
+                        assertThat(context.getBean(Visits.class).isLocked()).isTrue());
     }
 }

@@ -212,7 +212,7 @@ public final class ScenarioRun {
         if (days.growth() > 0) metrics.put("days", days.rows());
         Map<String, Object> events = new LinkedHashMap<>();
         for (MembershipEvent.Kind kind : MembershipEvent.Kind.values())
- events.put(kind.name().toLowerCase(java.util.Locale.ROOT), runMetrics.events.getOrDefault(kind, 0L));
+            events.put(kind.name().toLowerCase(java.util.Locale.ROOT), runMetrics.events.getOrDefault(kind, 0L));
         metrics.put("memberEvents", events);
         if (ring != null) {
             ownership.addMetrics(metrics);
@@ -374,8 +374,8 @@ public final class ScenarioRun {
         expectWithin("joined-within", joinedAtNanos < 0 ? -1 : joinedAtNanos - lastStartNanos);
         expectWithin("converged-within", convergedAtNanos < 0 ? -1 : convergedAtNanos - lastFaultNanos);
         if (scenario.writes.isEmpty())
- notMeasured("the scenario has no writes", "state-converged-within", "state-stale-at-most");
- else {
+            notMeasured("the scenario has no writes", "state-converged-within", "state-stale-at-most");
+        else {
             expectWithin("state-converged-within", stateConvergedAtNanos < 0 ? -1 : sinceQuiet(stateConvergedAtNanos));
             expectWithin("state-stale-at-most", state.maxStalenessNanos());
         }

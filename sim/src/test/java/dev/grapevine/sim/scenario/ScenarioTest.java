@@ -293,7 +293,8 @@ class ScenarioTest {
     void cpuStarvationCausesNoFalsePositives(int percent) {
         String starved = "[{ kind = starve, at = 15s, for = 1m, hosts = \"%d%%\" }]".formatted(percent);
         // These faults replace the crash, so there is no detection to measure.
-        Map<String, String> overrides = Map.of("nodes", "20", "duration", "90s", "faults", starved, "expect.detect-p999", "null");
+        Map<String, String> overrides =
+                Map.of("nodes", "20", "duration", "90s", "faults", starved, "expect.detect-p999", "null");
         for (long seed = 1; seed <= TestRuns.size(1, 3); seed++)
             assertThat(new ScenarioRun(Scenario.read("overload", seed, overrides))
                             .run()
