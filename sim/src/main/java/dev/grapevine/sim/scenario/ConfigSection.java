@@ -195,7 +195,8 @@ final class ConfigSection {
 
     private @Nullable ConfigValue value(String key) {
         knownKeys.add(key);
-        return object.get(key);
+        ConfigValue value = object.get(key);
+        return value == null || value.valueType() == ConfigValueType.NULL ? null : value;
     }
 
     private String name(String key) {
