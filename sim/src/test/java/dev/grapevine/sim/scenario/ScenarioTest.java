@@ -200,7 +200,7 @@ class ScenarioTest {
             strings = {
                 "clusters = 2, faults = [{ kind = crash, at = 5s }]",
                 "faults = [{ kind = crash, at = 5s }, { kind = join, at = 15s }]",
-                "faults = [{ kind = leave, at = 2s, hosts = 2 }, { kind = crash, at = 10s }]"
+                "faults = [{ kind = leave, at = 2s, hosts = 2 }, { kind = crash, at = 10s, hosts = 3 }]"
             })
     void aNodeThatDoesNotCountOnACrashedOneHasNothingToDetect(String situation) throws IOException {
         String source = file("nodes = 6, duration = 25s, expect { detect-p999 = 10s }, " + situation);
