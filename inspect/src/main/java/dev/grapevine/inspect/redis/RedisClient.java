@@ -263,7 +263,8 @@ public final class RedisClient {
     private String explain(Throwable error) {
         Throwable cause = error;
         for (Throwable next = error.getCause(); next != null; next = next.getCause()) cause = next;
-        String reason = String.valueOf(cause.getMessage()).replaceFirst("\\.$", "");
+        // A server repeats the arguments of a command that it does not know, and those of AUTH are the password.
+        String reason = String.valueOf(cause.getMessage()).replaceFirst(", with args beginning with.*|\\.$", "");
         if (reason.startsWith("NOAUTH")) return reason + "; set the password in REDISCLI_AUTH";
         if (reason.startsWith("WRONGPASS")) return reason + "; check --user and REDISCLI_AUTH";
         if (reason.contains("cluster support disabled"))

@@ -2,6 +2,7 @@ package dev.grapevine.inspect.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.Main;
@@ -73,6 +74,21 @@ class UnusualResponsesIT {
 
             assertThat(err.toString()).contains("not a standalone one");
         }
+    }
+
+    @Test
+    void aServerWithoutTheAuthCommandDoesNotRevealThePassword() throws Exception {
+        try (ServerSocket node = listen()) {
+            respondWith(node, "-ERR unknown command 'AUTH', with args beginning with: 'hunter2' \r\n");
+
+            assertThatIOException()
+                    .isThrownBy(() -> snapshot(new RedisClient(null, "hunter2", null), node))
+                    .withMessage(name(node) + ": ERR unknown command 'AUTH'");
+        }
+    }
+
+    private static InspectionSnapshot snapshot(RedisClient client, ServerSocket first) throws Exception {
+        return new RedisInspector(client, "127.0.0.1", first.getLocalPort(), "127.0.0.1").snapshot();
     }
 
     @Test
