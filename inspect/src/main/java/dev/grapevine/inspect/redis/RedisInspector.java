@@ -300,9 +300,13 @@ public final class RedisInspector implements SnapshotSource {
                 return List.copyOf(reply.nodes().values());
             } catch (ExecutionException e) {
                 RedisFailure failure = failureOf(e);
-                Endpoint master = failure.isLoading() ? client.masterOf(contact) : null;
-                if (master != null)
-                    return List.copyOf(client.query(master).nodes().values());
+                try {
+                    Endpoint master = failure.isLoading() ? client.masterOf(contact) : null;
+                    if (master != null)
+                        return List.copyOf(client.query(master).nodes().values());
+                } catch (RedisFailure ignored) {
+                    // After a restart of all servers, the master may be down or loading too.
+                }
                 if (failure.affectsAllClients())
                     throw new TurnedAwayException(contact.address().toString(), failure, false);
                 throw new IOException(contact.address() + ": " + failure.reason());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.Main;
+import dev.grapevine.inspect.ClusterHealth;
 import dev.grapevine.inspect.InspectionSnapshot;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.io.Writer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,6 +94,25 @@ class UnusualResponsesIT {
     }
 
     @Test
+    void aLoadingReplicaWhoseMasterIsDownIsReportedAsLoading() throws Exception {
+        try (ServerSocket replica = listen()) {
+            String info = "master_host:127.0.0.1\r\nmaster_port:1\r\n";
+            respondWith(
+                    replica,
+                    line -> switch (line) {
+                        case "NODES" -> "-LOADING Redis is loading the dataset in memory\r\n";
+                        case "INFO" -> "$" + info.length() + "\r\n" + info + "\r\n";
+                        default -> "";
+                    });
+
+            ClusterHealth health = snapshot(replica).health();
+
+            assertThat(health.status()).isEqualTo(ClusterHealth.Status.UNKNOWN);
+            assertThat(health.summary()).contains(name(replica) + " is loading its data");
+        }
+    }
+
+    @Test
     void errorMessagesCannotInjectTerminalEscapes() throws Exception {
         try (ServerSocket node = listen()) {
             respond(node, "\u001b]0;title\u0007");
@@ -125,13 +146,16 @@ class UnusualResponsesIT {
     }
 
     private static void respondWith(ServerSocket port, String resp) {
-        byte[] response = resp.getBytes(UTF_8);
+        respondWith(port, line -> line.startsWith("*") ? resp : "");
+    }
+
+    private static void respondWith(ServerSocket port, UnaryOperator<String> responseToLine) {
         Thread.ofPlatform().daemon().start(() -> {
             while (!port.isClosed())
                 try (Socket client = port.accept()) {
                     BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8));
                     for (String line; (line = in.readLine()) != null; )
-                        if (line.startsWith("*")) client.getOutputStream().write(response);
+                        client.getOutputStream().write(responseToLine.apply(line).getBytes(UTF_8));
                 } catch (IOException e) {
                     // Either the test is over, or the inspector reports the error.
                 }
