@@ -14,6 +14,7 @@ import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
+import java.net.SocketException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -166,6 +167,8 @@ final class ConsulAgents {
             if (!ERROR_STATUSES.contains(status)) return status == 200 && http.getHeaderField("X-Consul-Index") != null;
             InputStream body = Objects.requireNonNullElse(http.getErrorStream(), InputStream.nullInputStream());
             throw new IOException((status + " " + new String(body.readNBytes(MAX_ERROR_BYTES), UTF_8)).strip());
+        } catch (SocketException closed) {
+            return false; // a port forward accepts the connection even if the API listens only on loopback behind it
         } finally {
             http.disconnect();
         }

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.inspect.ClusterHealth.Status;
 import dev.grapevine.inspect.Condition;
 import dev.grapevine.inspect.serf.SerfState;
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,6 +32,27 @@ class ConsulHealthTest {
         Condition leader = leaderIfTwoHave("failed");
         assertThat(leader.status()).isEqualTo(Status.DOWN);
         assertThat(leader.evidence()).contains("2 of 3 servers", "inferred");
+    }
+
+    @Test
+    void aPortThatAcceptsAndClosesConnectionsSaysNothingAboutTheAgent() throws Exception {
+        try (ServerSocket forward = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> {
+                try {
+                    while (true) forward.accept().close();
+                } catch (IOException e) {
+                    // The test is over.
+                }
+            });
+            InetSocketAddress api = new InetSocketAddress(forward.getInetAddress(), forward.getLocalPort());
+
+            Condition agents = new ConsulAgents(new ConsulRpc("", null, null), List.of(api))
+                    .conditions(Map.of(), Set.of(), null)
+                    .getFirst();
+
+            assertThat(agents.status()).isEqualTo(Status.UNKNOWN);
+            assertThat(agents.evidence()).contains("no HTTP API of Consul responds");
+        }
     }
 
     @Test
