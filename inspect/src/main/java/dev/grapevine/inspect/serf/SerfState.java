@@ -2,6 +2,7 @@ package dev.grapevine.inspect.serf;
 
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
+import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.types.Bytes;
 import dev.grapevine.serf.wire.PushPullState;
 import dev.grapevine.serf.wire.SerfMessage;
@@ -32,10 +33,7 @@ public record SerfState(long clock, Map<String, Member> members, List<PushPullSt
     public record Member(String status, @Nullable InetSocketAddress address, Map<String, String> tags) {}
 
     static SerfState of(PushPull state) throws IOException {
-        PushPullState serf =
-                state.userState().size() > 0 && SerfMessage.decode(state.userState()) instanceof PushPullState decoded
-                        ? decoded
-                        : new PushPullState(0, 0, 0, Map.of(), List.of(), List.of());
+        PushPullState serf = serfPart(state);
         Set<String> left = new HashSet<>(serf.leftMembers());
         Map<String, Member> members = new TreeMap<>();
         // memberlist soon drops a dead node, but Serf keeps its Lamport time for as long as `serf members` lists it.
@@ -56,6 +54,17 @@ public record SerfState(long clock, Map<String, Member> members, List<PushPullSt
         events.removeIf(slot -> slot == null || slot.events() == null);
         events.sort(Comparator.comparing(PushPullState.Slot::lTime));
         return new SerfState(serf.lTime(), members, events);
+    }
+
+    /** Other programs use memberlist without Serf, often on the same port, and send a state of their own or none. */
+    private static PushPullState serfPart(PushPull state) {
+        try {
+            PushPullState serf = SerfMessage.decode(state.userState(), PushPullState.class);
+            if (serf != null) return serf;
+        } catch (MalformedMessageException e) {
+            // It only begins like Serf's.
+        }
+        return new PushPullState(0, 0, 0, Map.of(), List.of(), List.of());
     }
 
     private static String status(NodeState node, Set<String> left, Set<String> listedBySerf) {
