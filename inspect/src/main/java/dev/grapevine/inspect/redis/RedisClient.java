@@ -11,6 +11,7 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -35,6 +36,7 @@ import redis.clients.jedis.exceptions.JedisException;
 /** Sends commands to single Redis servers, each over a connection of its own. */
 public final class RedisClient {
     static final int TIMEOUT_MILLIS = 3_000;
+    private static final Duration MAX_CONNECTION_TIME = Duration.ofSeconds(30);
 
     /**
      * A server to connect to.
@@ -52,9 +54,15 @@ public final class RedisClient {
 
     private final JedisClientConfig config;
     private final @Nullable Tls tls;
+    private final Duration maxConnectionTime;
 
     public RedisClient(@Nullable String user, @Nullable String password, @Nullable Tls tls) {
+        this(user, password, tls, MAX_CONNECTION_TIME);
+    }
+
+    RedisClient(@Nullable String user, @Nullable String password, @Nullable Tls tls, Duration maxConnectionTime) {
         this.tls = tls;
+        this.maxConnectionTime = maxConnectionTime;
         config = DefaultJedisClientConfig.builder()
                 .autoNegotiateProtocol(false)
                 .clientSetInfoConfig(ClientSetInfoConfig.DISABLED)
@@ -239,7 +247,7 @@ public final class RedisClient {
     }
 
     private Socket connect(HostAndPort address, @Nullable String certificateName) throws IOException {
-        Socket socket = new Socket();
+        Socket socket = new DeadlineSocket(maxConnectionTime);
         try {
             socket.connect(new InetSocketAddress(address.getHost(), address.getPort()), TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);

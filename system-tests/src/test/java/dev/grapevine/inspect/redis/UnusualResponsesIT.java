@@ -13,10 +13,16 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -109,6 +115,29 @@ class UnusualResponsesIT {
 
             assertThat(health.status()).isEqualTo(ClusterHealth.Status.UNKNOWN);
             assertThat(health.summary()).contains(name(replica) + " is loading its data");
+        }
+    }
+
+    @Test
+    void aResponseThatTricklesInDoesNotHoldUpTheInspector() throws Exception {
+        try (ServerSocket node = listen();
+                ScheduledExecutorService server = Executors.newSingleThreadScheduledExecutor()) {
+            Future<Socket> client = server.submit(() -> node.accept());
+            Runnable sendByte = () -> {
+                try {
+                    client.resultNow().getOutputStream().write('+');
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            };
+            Future<?> trickle = server.scheduleWithFixedDelay(sendByte, 0, 50, TimeUnit.MILLISECONDS);
+
+            assertThatIOException()
+                    .isThrownBy(() -> snapshot(new RedisClient(null, null, null, Duration.ofSeconds(1)), node))
+                    .withMessage(name(node) + ": no complete response within 1 s");
+
+            trickle.cancel(false);
+            client.get().close();
         }
     }
 
