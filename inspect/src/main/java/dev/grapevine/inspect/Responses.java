@@ -1,20 +1,28 @@
 package dev.grapevine.inspect;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /** The outcome of asking members in parallel, by name. One that fails does not hide the others. */
 public record Responses<T>(TreeMap<String, T> byName, TreeMap<String, String> errors) {
+    /** A socket's own timeout starts again with every byte, so it does not end a response that trickles in. */
+    private static final Duration LIMIT = Duration.ofSeconds(45);
+
     /** A request to one member. */
     @FunctionalInterface
     public interface Request<A, T> {
@@ -33,15 +41,24 @@ public record Responses<T>(TreeMap<String, T> byName, TreeMap<String, String> er
 
     /** Adds the outcome for each of these members. */
     public <A> void ask(Map<String, A> members, Request<A, T> request) throws InterruptedException {
-        Map<String, Future<T>> pending = new TreeMap<>();
+        ask(members, request, LIMIT);
+    }
+
+    <A> void ask(Map<String, A> members, Request<A, T> request, Duration limit) throws InterruptedException {
+        Map<String, Callable<T>> tasks = new TreeMap<>();
+        members.forEach((name, member) -> tasks.put(name, () -> request.send(name, member)));
+        // Virtual threads, because an interrupt ends their socket operations.
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            members.forEach((name, member) -> pending.put(name, threads.submit(() -> request.send(name, member))));
-            for (Map.Entry<String, Future<T>> entry : pending.entrySet())
+            Iterator<Future<T>> results = threads.invokeAll(tasks.values(), limit.toNanos(), TimeUnit.NANOSECONDS)
+                    .iterator();
+            for (String name : tasks.keySet())
                 try {
-                    byName.put(entry.getKey(), entry.getValue().get());
+                    byName.put(name, results.next().get());
+                } catch (CancellationException e) {
+                    errors.put(name, "no complete response within " + limit.toSeconds() + " s");
                 } catch (ExecutionException e) {
                     errors.put(
-                            entry.getKey(),
+                            name,
                             String.valueOf(
                                     Objects.requireNonNullElse(e.getCause(), e).getMessage()));
                 }
