@@ -14,7 +14,8 @@ class SerfStateTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "0000000161", "0a0161", "0261"})
     void theStateOfAnotherUserOfMemberlistIsSkipped(String hex) throws IOException {
-        PushPull response = new PushPull(false, List.of(), Bytes.of(HexFormat.of().parseHex(hex)));
+        PushPull response =
+                new PushPull(false, List.of(), Bytes.of(HexFormat.of().parseHex(hex)));
 
         assertThat(SerfState.of(response).clock()).isZero();
     }

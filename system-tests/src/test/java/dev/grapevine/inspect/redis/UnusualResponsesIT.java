@@ -103,13 +103,11 @@ class UnusualResponsesIT {
     void aLoadingReplicaWhoseMasterIsDownIsReportedAsLoading() throws Exception {
         try (ServerSocket replica = listen()) {
             String info = "master_host:127.0.0.1\r\nmaster_port:1\r\n";
-            respondWith(
-                    replica,
-                    line -> switch (line) {
-                        case "NODES" -> "-LOADING Redis is loading the dataset in memory\r\n";
-                        case "INFO" -> "$" + info.length() + "\r\n" + info + "\r\n";
-                        default -> "";
-                    });
+            respondWith(replica, line -> switch (line) {
+                case "NODES" -> "-LOADING Redis is loading the dataset in memory\r\n";
+                case "INFO" -> "$" + info.length() + "\r\n" + info + "\r\n";
+                default -> "";
+            });
 
             ClusterHealth health = snapshot(replica).health();
 
@@ -184,7 +182,8 @@ class UnusualResponsesIT {
                 try (Socket client = port.accept()) {
                     BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8));
                     for (String line; (line = in.readLine()) != null; )
-                        client.getOutputStream().write(responseToLine.apply(line).getBytes(UTF_8));
+                        client.getOutputStream()
+                                .write(responseToLine.apply(line).getBytes(UTF_8));
                 } catch (IOException e) {
                     // Either the test is over, or the inspector reports the error.
                 }
