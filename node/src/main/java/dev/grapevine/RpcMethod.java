@@ -28,7 +28,8 @@ public interface RpcMethod<Q, R> {
      * handled in parallel, so the handler must be thread-safe. It gets up to 64 threads, and 16 more for senders that have nothing
      * under way. The number of requests under way adapts to how long they take. One that would wait too long for its timeout
      * fails with {@code BUSY}. A request sent from within a handler does not queue behind the requests that led to it, so
-     * handlers may wait for requests back to their callers.
+     * handlers may wait for requests back to their callers. For that, a handler that sends a request of its own shares its key from
+     * then on with the requests that other handlers send.
      *
      * @throws RejectedException if a handler with this name is already registered, or with a {@link
      *     Grapevine.Builder#partialView}

@@ -7,11 +7,14 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.RejectedException;
 import dev.grapevine.Response;
 import dev.grapevine.RpcException;
+import dev.grapevine.RpcMethod;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,6 +137,66 @@ class RpcBulkheadTest {
 
             assertThat(chains).allMatch(chain -> chain.join().value().equals("end"));
         }
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void requestsForOneKeyExcludeEachOtherAlsoIfHandlersSendSome(SimulatedCluster cluster) {
+        AtomicInteger total = new AtomicInteger();
+        cluster.deploy(node -> {
+            node.ring("add");
+            RpcMethod<String, String> add = node.rpc().method("add", Codec.STRING, Codec.STRING);
+            add.onRequest(request -> {
+                int before = total.get();
+                cluster.runFor(Duration.ofMillis(20));
+                total.set(before + 1);
+                request.respond("");
+            });
+            return node.rpc()
+                    .method("relay", Codec.STRING, Codec.STRING)
+                    .onRequest(request ->
+                            request.respond(add.requestOwner("k", "").join().value()));
+        });
+        cluster.runFor(Duration.ofSeconds(5));
+
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            calls.add(cluster.node(0)
+                    .rpc()
+                    .method("add", Codec.STRING, Codec.STRING)
+                    .requestOwner("k", ""));
+            calls.add(cluster.node(0)
+                    .rpc()
+                    .method("relay", Codec.STRING, Codec.STRING)
+                    .request("node-1", ""));
+        }
+        calls.forEach(CompletableFuture::join);
+
+        assertThat(total).hasValue(10);
+    }
+
+    /** Each letter of a route is the next key to ask for. */
+    @GrapevineTest(nodes = 2, seeds = 2)
+    void chainsOfRequestsForKeysCompleteAlthoughTheyReturnAndCross(SimulatedCluster cluster) {
+        BiFunction<Grapevine, String, CompletableFuture<Response<String>>> follow = (node, route) -> node.rpc()
+                .method("hop", Codec.STRING, Codec.STRING)
+                .requestOwner(route.substring(0, 1), route.substring(1));
+        cluster.deploy(node -> {
+            node.ring("hop");
+            return node.rpc().method("hop", Codec.STRING, Codec.STRING).onRequest(request -> {
+                cluster.runFor(Duration.ofMillis(5));
+                request.respond(
+                        request.value().isEmpty()
+                                ? "end"
+                                : follow.apply(node, request.value()).join().value());
+            });
+        });
+        cluster.runFor(Duration.ofSeconds(5));
+
+        List<CompletableFuture<Response<String>>> chains = new ArrayList<>();
+        for (String route : List.of("aaa", "abab", "baba", "ba", "abba", "a", "bba"))
+            for (Grapevine node : cluster.nodes()) chains.add(follow.apply(node, route));
+
+        assertThat(chains).allMatch(chain -> chain.join().value().equals("end"));
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)

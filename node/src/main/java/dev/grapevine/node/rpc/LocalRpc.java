@@ -127,7 +127,7 @@ public final class LocalRpc implements Rpc {
             record(handler, startNanos, LocalMeters.tag(RejectionReason.OVERLOADED));
             return failed(new RejectedException(RejectionReason.OVERLOADED, full));
         }
-        int depth = RequestDepth.current(); // dependent stages continue the chain
+        int depth = RequestDepth.onSend(); // dependent stages continue the chain
         boolean wasOpen = !driver.closed().isDone();
         CompletableFuture<Response<R>> response = driver.promise();
         Consumer<Object> completion = outcome -> {

@@ -77,7 +77,7 @@ final class OwnerRequests {
         private final byte[] payload;
         private final byte[] headers;
         private final long deadlineNanos;
-        private final int depth = RequestDepth.current(); // retries run on other threads
+        private final int depth = RequestDepth.onSend(); // retries run on other threads
         private final long startNanos = driver.nowNanos();
         private int rejections;
         private @Nullable RpcException uncertain; // the last error after which the request may have been handled

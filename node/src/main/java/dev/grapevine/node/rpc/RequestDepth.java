@@ -1,17 +1,22 @@
 package dev.grapevine.node.rpc;
 
 /**
- * Tracks how deep in a chain of RPC requests the current thread is. Requests of different depths do not queue behind
- * each other. A handler only waits for deeper requests, so no cycle of waits can form, not even between two chains.
+ * Tracks how deep in a chain of RPC requests the current thread is. A handler only waits for deeper requests, and those never
+ * wait for a handler that has sent one. So no cycle of waits can form, not even between two chains.
  */
 final class RequestDepth {
-    private static final ThreadLocal<Integer> CURRENT = ThreadLocal.withInitial(() -> 0);
+    private record Position(int depth, Runnable onSend) {}
+
+    private static final Runnable NOTHING = () -> {};
+    private static final ThreadLocal<Position> CURRENT = ThreadLocal.withInitial(() -> new Position(0, NOTHING));
 
     private RequestDepth() {}
 
-    /** Returns the depth of a request that this thread sends now; 0 outside a handler. */
-    static int current() {
-        return CURRENT.get();
+    /** Notes that this thread sends a request, and returns its depth; 0 outside a handler. */
+    static int onSend() {
+        Position position = CURRENT.get();
+        position.onSend.run();
+        return position.depth;
     }
 
     /** Returns the depth of the requests that the handler of a request of this depth sends. */
@@ -21,8 +26,13 @@ final class RequestDepth {
 
     /** Runs a task whose requests have this depth. */
     static void run(int depth, Runnable task) {
-        int before = current();
-        CURRENT.set(depth);
+        run(depth, NOTHING, task);
+    }
+
+    /** Like {@link #run(int, Runnable)}, and calls {@code onSend} before each of them. */
+    static void run(int depth, Runnable onSend, Runnable task) {
+        Position before = CURRENT.get();
+        CURRENT.set(new Position(depth, onSend));
         try {
             task.run();
         } finally {

@@ -2,9 +2,11 @@ package dev.grapevine.node.rpc;
 
 import dev.grapevine.rpc.RequestReceived;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
@@ -15,7 +17,8 @@ import java.util.function.LongSupplier;
 /**
  * Decides when the requests to one RPC handler start, and which are shed. Those with the same key run one at a time, in the
  * order of their arrival. Others run in parallel up to a {@link ConcurrencyLimit}, beyond which their senders take turns.
- * Each {@link RequestDepth} is scheduled separately.
+ * Each {@link RequestDepth} has its own queues and limit. A request whose turn has come there still waits for those of other
+ * depths with its key, unless they may be waiting for it.
  *
  * <p>A request's <i>slack</i> is its timeout less the usual service time. It is shed on arrival if it is expected to wait for
  * more than half of that, and at its turn if it has waited for two thirds. So the handler works only on requests whose
@@ -30,10 +33,26 @@ final class RequestScheduler {
         private final long arrivalNanos = clock.getAsLong();
         private long startNanos;
         private int concurrency;
+        private boolean isHandled; // it no longer waits for another depth
+        private boolean hasSent;
 
         private Task(RequestReceived request, Level level) {
             this.request = request;
             this.level = level;
+        }
+
+        /** Notes that its handler sends a request, and so may wait for a deeper one with the same key. */
+        void onSend() {
+            if (request.key().isEmpty()) return;
+            synchronized (RequestScheduler.this) {
+                hasSent = true;
+                handleWaiting(request.key());
+            }
+            runStarted();
+        }
+
+        private boolean delays(Task other) {
+            return isHandled && !(hasSent && request.depth() < other.request.depth());
         }
 
         /** Notes that it no longer has a thread. */
@@ -50,6 +69,10 @@ final class RequestScheduler {
             synchronized (RequestScheduler.this) {
                 if (wasHandled)
                     limit.record(serviceNanos(), timeoutNanos(), concurrency, concurrency == 1 && level.running == 1);
+                if (byKey.get(request.key()) instanceof List<Task> sameKey) {
+                    sameKey.remove(this);
+                    handleWaiting(request.key());
+                }
                 level.end(this);
                 if (level.running == 0) levels.remove(request.depth());
             }
@@ -78,6 +101,7 @@ final class RequestScheduler {
     private final Consumer<Task> onStart;
     private final Consumer<RequestReceived> onShed;
     private final Map<Integer, Level> levels = new HashMap<>(); // by depth, while it has requests
+    private final Map<String, List<Task>> byKey = new HashMap<>(); // whose turn has come, at most one for each depth
     private final Queue<Task> started = new ConcurrentLinkedQueue<>(); // not yet passed to onStart
     private long arrivals;
 
@@ -97,6 +121,20 @@ final class RequestScheduler {
             if (!level.admit(new Task(request, level))) onShed.accept(request);
         }
         runStarted();
+    }
+
+    private void handleWaiting(String key) {
+        List<Task> sameKey = byKey.getOrDefault(key, List.of());
+        if (sameKey.isEmpty()) byKey.remove(key);
+        for (Task task : sameKey)
+            if (!task.isHandled && (sameKey.size() == 1 || sameKey.stream().noneMatch(other -> other.delays(task))))
+                handle(task);
+    }
+
+    private void handle(Task task) {
+        task.isHandled = true;
+        task.startNanos = clock.getAsLong();
+        started.add(task);
     }
 
     // Outside the lock, which the thread that this wakes needs next.
@@ -162,11 +200,15 @@ final class RequestScheduler {
         }
 
         private void start(Task task) {
-            task.startNanos = clock.getAsLong();
             task.concurrency = ++running;
             threads++;
             runningBySender.merge(task.request.sender(), 1, Integer::sum);
-            started.add(task);
+            String key = task.request.key();
+            if (key.isEmpty()) handle(task);
+            else {
+                byKey.computeIfAbsent(key, absent -> new ArrayList<>(1)).add(task);
+                handleWaiting(key);
+            }
         }
 
         void end(Task task) {

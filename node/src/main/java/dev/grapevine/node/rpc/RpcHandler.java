@@ -56,7 +56,9 @@ final class RpcHandler {
     }
 
     private void start(RequestScheduler.Task task) {
-        driver.executor().execute(() -> RequestDepth.run(RequestDepth.below(task.request.depth()), () -> run(task)));
+        driver.executor()
+                .execute(() ->
+                        RequestDepth.run(RequestDepth.below(task.request.depth()), task::onSend, () -> run(task)));
     }
 
     private void run(RequestScheduler.Task task) {
