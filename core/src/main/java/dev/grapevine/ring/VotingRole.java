@@ -4,6 +4,8 @@ import dev.grapevine.protocol.MemberTree;
 import dev.grapevine.ring.RingMessage.BatchRenew;
 import dev.grapevine.ring.RingMessage.Renew;
 import dev.grapevine.ring.RingMessage.Report;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** What a voter does in one epoch: it grants leases, collects the members' reports, and proposes the next configuration. */
@@ -20,6 +22,7 @@ final class VotingRole {
     private final Voter voter;
     private final Planner planner;
     private final MemberTree nonVoters;
+    private final Map<Long, Integer> lastRounds = new HashMap<>(); // of entries and voters; never iterated
 
     VotingRole(
             Configuration configuration,
@@ -44,6 +47,7 @@ final class VotingRole {
         Report report = renew.report();
         boolean hasEntry = voter.hasEntry(renew.process());
         boolean isNew = (hasEntry || configuration.voterIndex(renew.process()) >= 0)
+                && isLatest(renew)
                 && planner.onReport(renew.process(), report);
         // Only known members can join, which also bounds the memory.
         if (!hasEntry
@@ -51,6 +55,13 @@ final class VotingRole {
                 && context.node().member(report.joinAs()) != null) isNew |= planner.onJoin(renew.process(), report);
         if (isNew) onNews(context);
         return grant(renew.process(), context);
+    }
+
+    /** A renewal that was overtaken would take back a request, which its member repeats only with the next renewal. */
+    private boolean isLatest(Renew renew) {
+        // The numbers start at random, and so may wrap around.
+        return lastRounds.merge(renew.process(), renew.round(), (last, next) -> next - last > 0 ? next : last)
+                == renew.round();
     }
 
     /** Returns the {@link RingMessage.BatchRenewal#grantedBy} of the response. */

@@ -181,6 +181,21 @@ class LeaseOwnershipTest {
         assertThat(next(Accept.class).proposal().next().changes().voters()).containsExactly(self, N2);
     }
 
+    @Test
+    void aRenewalThatWasOvertakenDoesNotTakeBackALeave() {
+        commit(List.of(self, N2, N3), self, N2, N3);
+        grantLease(self, N2, N3);
+        Report stays = new Report("", WEIGHT, FixedContext.ATTRIBUTES, false, false, false, false);
+        Report leaves = new Report("", OwnershipStrategy.ABSENT, FixedContext.ATTRIBUTES, false, true, false, false);
+        int round = Integer.MAX_VALUE;
+        receive(new Renew(EPOCH, N3.id(), round + 1, leaves));
+        receive(new Renew(EPOCH, N3.id(), round, stays));
+
+        context.nowNanos += MemberLease.RETRY_NANOS;
+        advance();
+        assertThat(context.sent(Prepare.class)).isNotEmpty();
+    }
+
     private void promise(Prepare prepare) {
         for (Process voter : List.of(self, N2))
             receive(new Promise(EPOCH, prepare.ballot(), voter.id(), 0, Proposal.NONE, List.of(), List.of()));
