@@ -296,7 +296,7 @@ final class ClaimOwnership implements OwnershipStrategy {
 
     @Override
     public boolean isStable() {
-        return (isEstablished || weight == ABSENT) && holdings.isReleased();
+        return weight != ABSENT && isEstablished && holdings.isReleased();
     }
 
     @Override

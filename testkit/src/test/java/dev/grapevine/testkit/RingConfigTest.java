@@ -159,6 +159,22 @@ class RingConfigTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    void aRingIsStableOnlyWhileTheNodeTakesPart(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        List<Ring> rings = List.of(
+                node.ring("plain", RingOptions.DEFAULT.withTag("role", "worker")),
+                node.ring("exclusive", RingOptions.exclusive(1).withTag("role", "worker")));
+        cluster.runFor(TIMEOUT);
+        assertThat(rings).noneMatch(Ring::isStable);
+
+        node.setTags(Map.of("role", "worker"));
+        cluster.eventually("it takes part", TIMEOUT, () -> rings.stream().allMatch(Ring::isStable));
+        node.setTags(Map.of());
+        cluster.runFor(TIMEOUT);
+        assertThat(rings).noneMatch(Ring::isStable);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
     void anInvalidWeightIsRejected(SimulatedCluster cluster) {
         for (String text : List.of("2.5", "abc", "", "-1", "1001", "99999999999")) {
             String message = "tag weight must be an integer from 0 to 1000: \"" + text + "\"";

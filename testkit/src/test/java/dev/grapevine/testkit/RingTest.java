@@ -110,7 +110,7 @@ class RingTest {
         cluster.node(1).setTags(Map.of("role", "worker", "weight", "3"));
         cluster.node(2).setTags(Map.of("role", "worker"));
         cluster.node(3).setTags(Map.of("role", "viewer"));
-        cluster.eventually("two own all", TIMEOUT, () -> ring(cluster.node(0)).isStable() && allOwned(cluster));
+        cluster.eventually("two own all", TIMEOUT, () -> ring(cluster.node(1)).isStable() && allOwned(cluster));
         long more = KEYS.stream().filter(ring(cluster.node(1))::owns).count();
         assertThat(more).isBetween(120L, 180L);
         cluster.node(1).setTags(Map.of("role", "viewer"));

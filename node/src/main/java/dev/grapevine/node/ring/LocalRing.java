@@ -167,7 +167,7 @@ public final class LocalRing implements Ring {
         int size = table().participants().size();
         return unavailableReason()
                 .orElse("ring " + name + " (" + size + (size == 1 ? " member, " : " members, ")
-                        + (isExclusive() ? "exclusive" : "not exclusive") + (isStable() ? ")" : ", rebalancing)"));
+                        + (isExclusive() ? "exclusive" : "not exclusive") + (isStable() ? ")" : ", not stable)"));
     }
 
     // ---- called on the event loop ----
