@@ -8,6 +8,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.RingOptions;
 import dev.grapevine.RpcException;
+import dev.grapevine.Subscription;
 import dev.grapevine.membership.Status;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Simulation;
@@ -119,6 +120,21 @@ class RingTest {
                 Duration.ofSeconds(5),
                 () -> KEYS.stream().allMatch(key -> ownersOf(cluster, key).size() <= 1));
         assertThat(KEYS).allMatch(ring(cluster.node(2))::owns);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aListenerThatWasRemovedWhileItWaitedForAnotherIsNotCalled(SimulatedCluster cluster) {
+        openAll(cluster);
+        Ring ring = ring(cluster.node(0));
+        List<String> calls = new ArrayList<>();
+        ring.onAssigned(keys -> cluster.runFor(Duration.ofSeconds(1)));
+        Subscription removed = ring.onAssigned(keys -> calls.add("removed"));
+        ring.onAssigned(keys -> calls.add("kept"));
+        cluster.runFor(Duration.ofMillis(500));
+
+        removed.close();
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(calls).containsExactly("kept");
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)

@@ -22,9 +22,8 @@ public final class RingListeners {
     private final long ringId;
     private final Driver driver;
     private final KeyedExecutor executor;
-    private final List<Consumer<? super Predicate<String>>> assigned =
-            new ArrayList<>(); // guarded by this, like all below
-    private final List<Consumer<? super Predicate<String>>> revoked = new ArrayList<>();
+    private final List<Listener> assigned = new ArrayList<>(); // guarded by this, like all below
+    private final List<Listener> revoked = new ArrayList<>();
     private final List<String> activeKeys = new ArrayList<>(); // with a request under way
     private final List<Thread> workers = new ArrayList<>(); // in a request handler or in a listener
     private Slots owned = Slots.NONE;
@@ -41,23 +40,36 @@ public final class RingListeners {
         executor = new KeyedExecutor(driver.executor());
     }
 
-    synchronized Subscription onAssigned(Consumer<? super Predicate<String>> listener) {
-        enqueue(List.of(listener), owned);
-        return add(assigned, listener);
-    }
+    /** One subscription. The same consumer may have several. */
+    private final class Listener implements Subscription {
+        private final Consumer<? super Predicate<String>> consumer;
+        private volatile boolean isClosed; // for the calls that are queued already
 
-    synchronized Subscription onRevoked(Consumer<? super Predicate<String>> listener) {
-        return add(revoked, listener);
-    }
+        Listener(Consumer<? super Predicate<String>> consumer) {
+            this.consumer = consumer;
+        }
 
-    private Subscription add(
-            List<Consumer<? super Predicate<String>>> list, Consumer<? super Predicate<String>> listener) {
-        list.add(listener);
-        return () -> {
-            synchronized (this) {
-                list.remove(listener);
+        @Override
+        public void close() {
+            isClosed = true;
+            synchronized (RingListeners.this) {
+                assigned.remove(this);
+                revoked.remove(this);
             }
-        };
+        }
+    }
+
+    synchronized Subscription onAssigned(Consumer<? super Predicate<String>> consumer) {
+        Listener listener = new Listener(consumer);
+        assigned.add(listener);
+        enqueue(List.of(listener), owned);
+        return listener;
+    }
+
+    synchronized Subscription onRevoked(Consumer<? super Predicate<String>> consumer) {
+        Listener listener = new Listener(consumer);
+        revoked.add(listener);
+        return listener;
     }
 
     /** Notifies the listeners of the difference between these slots and the previous ones. */
@@ -79,15 +91,16 @@ public final class RingListeners {
         onOwned(Slots.NONE, confirmedRevocation);
     }
 
-    private void enqueue(List<Consumer<? super Predicate<String>>> listeners, Slots slots) {
+    private void enqueue(List<Listener> listeners, Slots slots) {
         if (slots.isEmpty()) return;
         Predicate<String> keys = key -> slots.contains(Slots.of(key, ringId));
-        for (Consumer<? super Predicate<String>> listener : listeners)
+        for (Listener listener : listeners)
             executor.execute(ring, () -> {
+                if (listener.isClosed) return;
                 listenerSeconds.set(0);
                 enter();
                 try {
-                    listener.accept(keys);
+                    listener.consumer.accept(keys);
                 } finally {
                     listenerSeconds.set(-1);
                     exit();
