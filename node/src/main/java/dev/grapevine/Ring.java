@@ -12,8 +12,8 @@ import java.util.function.Predicate;
  * owner of a key locally, and a member that joins or leaves moves only its own keys.
  * <pre>{@code
  * Ring jobs = node.ring("jobs", RingOptions.exclusive(5));
- * jobs.onAssigned(mine -> allJobs.stream().filter(mine).forEach(this::start));
  * jobs.onRevoked(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop));
+ * jobs.onAssigned(mine -> allJobs.stream().filter(mine).forEach(this::start));
  * jobs.fencingToken("invoice-7").ifPresent(token -> database.write("invoice-7", result, token));
  * }</pre>
  *
