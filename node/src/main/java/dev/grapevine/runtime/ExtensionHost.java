@@ -99,7 +99,6 @@ public interface ExtensionHost {
     /**
      * Adds listeners that belong to Grapevine itself, through the public API. Those that {@code registration} adds on this thread
      * run on the node's workers from now on, so that neither the application's executor nor its setup callback can hold them up.
-     * Calls must not be nested.
      */
     <T> T listenInternally(Supplier<T> registration);
 

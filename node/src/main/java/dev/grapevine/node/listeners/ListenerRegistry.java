@@ -208,11 +208,12 @@ public final class ListenerRegistry implements NodeHealth.Check {
      * that neither the application's executor nor its setup callback can hold them up.
      */
     public <T> T internally(Executor executor, Supplier<T> registration) {
+        Executor outer = internalExecutor.get(); // a registration may create a feature that has listeners of its own
         internalExecutor.set(executor);
         try {
             return registration.get();
         } finally {
-            internalExecutor.remove();
+            internalExecutor.set(outer);
         }
     }
 
