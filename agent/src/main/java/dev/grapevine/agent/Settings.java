@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -331,7 +332,8 @@ public final class Settings {
     List<Registration> services() {
         try {
             return config.getList("services").stream()
-                    .map(definition -> Json.convertStrictly(asWritten(definition), Registration.class))
+                    .map(definition -> Json.convertStrictly(
+                            Objects.requireNonNullElse(asWritten(definition), Map.of()), Registration.class))
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("services: " + e.getMessage(), e);

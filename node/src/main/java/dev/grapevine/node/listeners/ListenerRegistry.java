@@ -51,6 +51,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
     /** @param onDrop called when the queue has no room for an event, possibly on the event loop */
     private record Subscriber(String description, Predicate<Event> filter, Queue queue, Consumer<Event> onDrop) {}
 
+    private static final ThreadLocal<Executor> INTERNAL_EXECUTOR = new ThreadLocal<>(); // set during internally()
     private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
     private static final int MAX_STARTUP_EVENTS = 16_384;
 
@@ -60,7 +61,6 @@ public final class ListenerRegistry implements NodeHealth.Check {
     private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
     private final SubscribedTopics subscribedTopics = new SubscribedTopics();
     private final AtomicLong lastSubscriberId = new AtomicLong();
-    private final ThreadLocal<Executor> internalExecutor = new ThreadLocal<>(); // set during internally()
     private final RecentFaults drops = new RecentFaults();
     private volatile List<Reason> stalls = List.of();
     // The rest is guarded by this.
@@ -198,7 +198,7 @@ public final class ListenerRegistry implements NodeHealth.Check {
     }
 
     private synchronized void open(Queue queue) {
-        Executor internal = internalExecutor.get();
+        Executor internal = INTERNAL_EXECUTOR.get();
         if (internal != null) queue.open(internal);
         else if (driver != null) queue.open(driver.listenerExecutor());
     }
@@ -208,12 +208,12 @@ public final class ListenerRegistry implements NodeHealth.Check {
      * that neither the application's executor nor its setup callback can hold them up.
      */
     public <T> T internally(Executor executor, Supplier<T> registration) {
-        Executor outer = internalExecutor.get(); // a registration may create a feature that has listeners of its own
-        internalExecutor.set(executor);
+        Executor outer = INTERNAL_EXECUTOR.get(); // a registration may create a feature that has listeners of its own
+        INTERNAL_EXECUTOR.set(executor);
         try {
             return registration.get();
         } finally {
-            internalExecutor.set(outer);
+            INTERNAL_EXECUTOR.set(outer);
         }
     }
 
