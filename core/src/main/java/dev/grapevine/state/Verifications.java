@@ -45,14 +45,18 @@ final class Verifications {
     void start(long commandId, long timeoutNanos) {
         long deadlineNanos = context.nowNanos + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 2);
         Verification verification = new Verification(commandId, deadlineNanos);
-        for (Member member : context.members.live()) verification.awaited.put(member.address(), member.name());
         int id = context.random.nextInt();
         while (running.containsKey(id)) id++;
         running.put(id, verification);
         ask(id, verification);
     }
 
+    /** Asks the live members that have not finished. Those that have joined meanwhile count too. */
     private void ask(int id, Verification verification) {
+        verification.awaited.clear();
+        for (Member member : context.members.live())
+            if (!verification.verified.contains(member.name()))
+                verification.awaited.put(member.address(), member.name());
         verification.awaited.forEach((address, name) -> {
             if (name.equals(context.nodeStateOrigin.node())) verifier.onVerify(address, id);
             else outbox.sendBulk(address, new StateMessage.Audit(new AuditMessage.Verify(id)), false);
@@ -79,13 +83,7 @@ final class Verifications {
     }
 
     void onStep() {
-        running.forEach((id, verification) -> {
-            verification
-                    .awaited
-                    .values()
-                    .removeIf(name -> !(context.members.get(name) instanceof Member member && member.isLive()));
-            ask(id, verification);
-        });
+        running.forEach(this::ask);
     }
 
     /** Completes the commands for which all members have finished, or whose time is up. */
@@ -95,6 +93,7 @@ final class Verifications {
                 onFindings(context.node().self().address(), own);
             Verification verification = running.get(id);
             if (verification == null) continue;
+            if (verification.awaited.isEmpty()) ask(id, verification);
             if (verification.awaited.isEmpty() || context.nowNanos >= verification.deadlineNanos) {
                 running.remove(id);
                 complete.accept(verification.commandId, resultOf(verification));

@@ -103,6 +103,8 @@ final class Verifier implements Auditor.Listener {
         if (run == null) return;
         context.schedule(ReplicaContext.Timer.AUDIT, context.nowNanos + Auditor.stepNanos(context));
         if (run.isFinished || run.isPaused || !run.unanswered.isEmpty() || !auditor.hasRoom()) return;
+        // A node that has yet to reach the others has compared nothing, though it knows of nobody to compare with.
+        if (context.isJoining && !context.isColdStart) return;
         run.unanswered = context.view.size() > 1 ? run.pass.next() : List.of();
         if (!run.unanswered.isEmpty()) {
             sliceId = sliceId % Integer.MAX_VALUE + 1;

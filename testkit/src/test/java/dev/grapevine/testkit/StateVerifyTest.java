@@ -99,4 +99,24 @@ class StateVerifyTest {
 
         assertThat(verify(cluster).unverified()).contains("node-2");
     }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aNodeThatHasNotJoinedYetVerifiesTheClusterAndNotJustItself(SimulatedCluster cluster) {
+        write(cluster);
+        flipABit(cluster, 2);
+
+        Verification result = cluster.add().state().verify(ofSeconds(15)).join();
+
+        assertThat(result.verified()).containsExactly("node-0", "node-1", "node-2", "node-3");
+        assertThat(result.differences()).isNotEmpty();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void aNodeThatCannotReachItsSeedsIsNotVerified(SimulatedCluster cluster) {
+        write(cluster);
+        cluster.partition(0);
+        cluster.restart(0);
+
+        assertThat(verify(cluster).unverified()).containsExactly("node-0");
+    }
 }
