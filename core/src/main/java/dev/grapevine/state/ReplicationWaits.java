@@ -207,9 +207,14 @@ final class ReplicationWaits {
     /** Returns how many members must have the write; {@link Integer#MAX_VALUE} while the cluster's size is unknown. */
     private int requiredReplicas(Goal goal) {
         if (goal.members > 0) return goal.members;
-        if (goal.members == 0) return context.isJoining ? Integer.MAX_VALUE : context.members.quorum();
+        if (goal.members == 0) return context.isJoining ? Integer.MAX_VALUE : quorum();
         if (context.isJoining && !context.isColdStart) return Integer.MAX_VALUE;
         return Math.max(context.members.minLive(), context.view.size());
+    }
+
+    /** A restart empties the member list. Without the peers from before it, a minority would take itself for the cluster. */
+    private int quorum() {
+        return (context.members.all().size() + context.node().awaitedPeers().size()) / 2 + 1;
     }
 
     private TimedOut describe(Wait wait) {
@@ -222,6 +227,7 @@ final class ReplicationWaits {
         String reason = acks.cardinality() + " of the " + required + " required members have the write";
         if (required <= names.size()) return new TimedOut(reason, missing);
         missing.addAll(context.members.unreachable());
+        if (wait.goal.members == 0) missing.addAll(context.node().awaitedPeers());
         if (missing.isEmpty()) // those that it counted on are gone
         for (String name : Objects.requireNonNull(queues.get(wait.goal)).members)
                 if (context.members.get(name) == null) missing.add(name);

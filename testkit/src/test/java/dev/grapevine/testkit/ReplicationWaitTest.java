@@ -13,6 +13,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.sim.IpStack;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +36,24 @@ class ReplicationWaitTest {
             assertThat(timeout.missing()).containsExactly(missing);
             assertThat(timeout).hasMessageContainingAll(missing);
         });
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 1)
+    void aMinorityThatRestartsWithItsDisksHasNoQuorum(SimulatedCluster cluster) {
+        cluster.simulateDisks();
+        cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(Path.of("node-" + i)));
+        cluster.runFor(Duration.ofSeconds(15));
+        Fault partition = cluster.partition(0, 1);
+        for (int i = 0; i < 2; i++) cluster.crash(i);
+        cluster.runFor(Duration.ofSeconds(1));
+        for (int i = 0; i < 2; i++) cluster.start(i);
+
+        WriteResult write = write(cluster);
+        assertTimesOut(write.replicatedToQuorum(Duration.ofSeconds(5)), "node-2", "node-3", "node-4");
+
+        partition.heal();
+        assertThat(write.replicatedToQuorum(Duration.ofMinutes(1)).join().count())
+                .isGreaterThanOrEqualTo(3);
     }
 
     /** A client retries a removal on another node, which has the first one already. */
