@@ -65,6 +65,8 @@ final class SeedList {
     private final int defaultPort; // this node's own port
     private final List<Seed> seeds = new ArrayList<>();
     private final Set<KnownPeer> knownPeers = new LinkedHashSet<>(); // including those that are configured seeds
+    // By name, since after a restart the same addresses may belong to other members, or to this one.
+    private final Set<String> knownNames = new LinkedHashSet<>();
     private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
 
     private volatile List<SeedName> unresolved = List.of(); // copied on write
@@ -125,16 +127,10 @@ final class SeedList {
      * the place of one.
      */
     List<KnownPeer> awaitedPeers() {
-        // By name, since after a restart the same addresses may belong to other members, or to this one.
-        List<String> names = knownPeers.stream()
-                .map(KnownPeer::name)
-                .filter(name -> !name.equals(context.selfName()))
-                .distinct()
-                .toList();
-        if (!lacksMajorityOf(names.size())) return List.of();
-        Set<String> awaited = names.stream()
+        if (!lacksMajorityOf(knownNames.size())) return List.of();
+        Set<String> awaited = knownNames.stream()
                 .filter(name -> context.table.member(name) == null)
-                .limit(Math.max(1, names.size() + 1 - members()))
+                .limit(Math.max(1, knownNames.size() + 1 - members()))
                 .collect(Collectors.toSet());
         return knownPeers.stream().filter(peer -> awaited.contains(peer.name())).toList();
     }
@@ -249,6 +245,7 @@ final class SeedList {
     /** Adds members that this node knew earlier. They, or a sample of many, are tried until it is in a cluster. */
     void addKnownPeers(List<KnownPeer> peers, long delayNanos) {
         knownPeers.addAll(peers);
+        for (KnownPeer peer : peers) if (!peer.name().equals(context.selfName())) knownNames.add(peer.name());
         List<KnownPeer> contacted = new ArrayList<>(peers);
         if (contacted.size() > MAX_CONTACTED_PEERS) Collections.shuffle(contacted, context.random);
         for (KnownPeer peer : contacted.subList(0, Math.min(contacted.size(), MAX_CONTACTED_PEERS))) {
@@ -261,6 +258,7 @@ final class SeedList {
 
     void forgetKnownPeer(String name) {
         knownPeers.removeIf(peer -> peer.name().equals(name));
+        knownNames.remove(name);
         for (Seed seed : seeds)
             if (!seed.configured && seed.receiver == MemberHashes.nameTag(name)) seed.addresses = List.of();
     }
