@@ -37,6 +37,7 @@ record FullView(
             }
             case Message.Announce announce -> {
                 if (!leaving) announcer.onAnnounce(announce, from);
+                else for (Member member : announce.members()) memberUpdates.self.declineAdmission(member, from);
             }
             case Message.SyncRequest request -> antiEntropy.onRequest(request, from);
             case Message.SyncSummary summary -> antiEntropy.onSummary(summary, from);

@@ -194,12 +194,23 @@ final class LocalMember {
      * Returns whether the admitted {@code member} is this node. If so, adopts the generation that the cluster assigned.
      */
     boolean checkAdmitted(Member member) {
-        Member self = context.self.member;
-        if (member.generation() < self.generation()
-                || !member.name().equals(self.name())
-                || !member.address().equals(self.address())) return false;
+        if (!isAdmissionOfSelf(member)) return false;
         onAdmitted(member.generation());
         return true;
+    }
+
+    /** Answers an admission that finds this node leaving. Its gossip may have had nobody to go to. */
+    void declineAdmission(Member member, ReturnAddress from) {
+        if (!isAdmissionOfSelf(member)) return;
+        long incarnation = context.self.member.incarnation();
+        context.send(from, new Update.Left(member.name(), member.generation(), incarnation, member.name(), 0));
+    }
+
+    private boolean isAdmissionOfSelf(Member member) {
+        Member self = context.self.member;
+        return member.generation() >= self.generation()
+                && member.name().equals(self.name())
+                && member.address().equals(self.address());
     }
 
     private void onAdmitted(long generation) {

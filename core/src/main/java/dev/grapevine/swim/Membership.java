@@ -286,9 +286,11 @@ public final class Membership {
         leaving = true;
         int rounds = view.beginLeave();
         self.announceLeave();
-        if (context.table.live() == 0) rounds = 0; // no peers to notify
         leaveNanos = context.nowNanos;
         leaveGossipNanos = rounds * context.settings.gossipIntervalNanos();
+        // Without peers there is nobody to notify, except a seed whose answer to a join may be under way.
+        if (context.table.live() == 0)
+            leaveGossipNanos = Math.max(0, context.lastJoinNanos + leaveGossipNanos - leaveNanos);
         context.timers.set(new Timer.LeaveEnd(), leaveNanos + leaveGossipNanos);
     }
 

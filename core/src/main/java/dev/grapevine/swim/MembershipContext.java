@@ -7,6 +7,7 @@ import dev.grapevine.internal.Interner;
 import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Message.Update;
 import java.util.ArrayList;
@@ -50,6 +51,8 @@ final class MembershipContext {
     List<Effect> effects = new ArrayList<>();
     /** When the table last changed in a way that must spread. */
     long changedNanos;
+    /** When this node last sent a join to a seed. */
+    long lastJoinNanos = Long.MIN_VALUE / 2;
     /** Digest of other state, compared along with the table's. */
     int extraDigest;
 
@@ -101,6 +104,8 @@ final class MembershipContext {
 
     /** Sends a join to a seed; {@code udpFailed} if several earlier attempts got no response. */
     void contactSeed(Address seed, int receiver, boolean udpFailed) {
+        if (self.member.status() == Status.LEFT) return;
+        lastJoinNanos = nowNanos;
         view().join(seed, receiver);
         if (!udpFailed) return;
 
