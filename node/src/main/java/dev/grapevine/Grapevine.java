@@ -225,7 +225,11 @@ public interface Grapevine extends AutoCloseable {
      */
     CompletableFuture<Void> setTags(Map<String, String> tags);
 
-    /** Changes this node's advertised address, for example after a port mapping changed. */
+    /**
+     * Changes this node's advertised address, for example after a port mapping changed.
+     *
+     * @throws IllegalArgumentException if it is a wildcard or has port 0
+     */
     CompletableFuture<Void> setAdvertised(Address address);
 
     /** Returns the encryption keys, for rotating them without downtime. */

@@ -508,8 +508,11 @@ final class LocalNode implements Grapevine {
 
     @Override
     public CompletableFuture<Void> setAdvertised(Address address) {
-        return driver.perform(
-                new MemberCommand.SetAddress(Objects.requireNonNull(address, "address must not be null")));
+        Objects.requireNonNull(address, "address must not be null");
+        // Peers reject every packet with such an address as malformed.
+        if (address.isWildcard() || address.port() == 0)
+            throw new IllegalArgumentException("address must not be a wildcard or have port 0: " + address);
+        return driver.perform(new MemberCommand.SetAddress(address));
     }
 
     @Override

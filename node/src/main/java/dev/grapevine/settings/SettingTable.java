@@ -281,7 +281,10 @@ public final class SettingTable {
     }
 
     private static void checkAdvertise(String text) {
-        String error = Address.parse(text, 0) == null ? SeedParser.validate(text) : null;
+        Address literal = Address.parse(text, DEFAULT_PORT);
+        String error = literal == null ? SeedParser.validate(text) : null;
+        if (literal != null && (literal.isWildcard() || literal.port() == 0))
+            error = "other nodes cannot reach a wildcard or port 0";
         if (error != null)
             throw new InvalidSettingException("invalid ", ADVERTISE, " address \"" + text + "\": " + error);
     }

@@ -28,6 +28,7 @@ import dev.grapevine.Subscription;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.WriteResult;
+import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.core.RejectionReason;
 import dev.grapevine.settings.InvalidSettingException;
@@ -589,6 +590,24 @@ class ErrorRuleTest {
         method(self).onRequest(request -> outcomes.add(outcome(() -> request.respond(new byte[16 * MIB + 1]))));
         assertThat(outcome(() -> method(self).request(self.name(), EMPTY))).isEqualTo("fails with FAILED");
         assertThat(outcomes).containsExactly(fails(RejectionReason.TOO_LARGE));
+    }
+
+    @Test
+    void anAddressThatNoPeerCanSendToIsNotAdvertised() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(1, 1)) {
+            Grapevine node = cluster.node(0);
+            Address bound = node.address();
+            for (Address address :
+                    List.of(bound.withPort(0), Address.parse("0.0.0.0", 7946), Address.parse("::", 7946))) {
+                assertThatThrownBy(() -> Grapevine.builder("a").advertise(address.toString()))
+                        .isInstanceOf(InvalidSettingException.class)
+                        .hasMessageContaining(address.toString());
+                assertThatThrownBy(() -> node.setAdvertised(address))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining(address.toString());
+            }
+            assertThat(node.member(node.name()).orElseThrow().address()).isEqualTo(bound);
+        }
     }
 
     @Test
