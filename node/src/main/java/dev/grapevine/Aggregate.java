@@ -18,7 +18,8 @@ public interface Aggregate {
     String name();
 
     /**
-     * Sets this node's value. It is reflected in the second result from now at the latest.
+     * Sets this node's value. It is reflected in this node's second result from now at the latest. Another node may get
+     * one more result before that one, since an epoch does not end on all nodes at the same moment.
      *
      * @param value finite, and at most 1e300 in magnitude
      */
