@@ -7,7 +7,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.Extension;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -81,7 +81,7 @@ public abstract class SimulationExtension implements TestTemplateInvocationConte
             implements TestTemplateInvocationContext,
                     ParameterResolver,
                     TestExecutionExceptionHandler,
-                    AfterTestExecutionCallback,
+                    AfterEachCallback,
                     Shrinker.Runner {
         private final Runs test;
         private final AtomicBoolean failed;
@@ -123,8 +123,9 @@ public abstract class SimulationExtension implements TestTemplateInvocationConte
             return type == SimulatedCluster.class ? cluster : fixture.argument(type);
         }
 
+        /** Follows the test's {@code @AfterEach} methods, which may take the cluster as a parameter too. */
         @Override
-        public void afterTestExecution(ExtensionContext context) {
+        public void afterEach(ExtensionContext context) {
             close();
         }
 
