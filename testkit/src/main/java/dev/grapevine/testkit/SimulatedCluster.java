@@ -645,10 +645,10 @@ public final class SimulatedCluster implements AutoCloseable {
         });
     }
 
-    /** Sets the UDP packet loss probability, {@code 0..1}. */
+    /** Sets the UDP packet loss probability, {@code 0..1}, and keeps the other properties of the {@link #link}. */
     public void loss(double probability) {
         if (probability == 0 || fault("loss of " + probability))
-            simulation.network().link(Link.LAN.loss(probability));
+            simulation.network().link(simulation.network().link().loss(probability));
     }
 
     /** Sets the latency and loss model of all links. */

@@ -12,6 +12,8 @@ import dev.grapevine.Response;
 import dev.grapevine.Topic;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
+import dev.grapevine.sim.Latency;
+import dev.grapevine.sim.Link;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -424,6 +426,16 @@ class SimulatedClusterTest {
         cluster.node(0).awaitMembers(3, TIMEOUT);
         cluster.awaitJoined();
         assertThat(cluster.node(0).members()).hasSize(3);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void settingTheLossKeepsTheLatency(SimulatedCluster cluster) {
+        Link far = Link.LAN.latency(new Latency.Constant(50_000_000));
+        cluster.link(far);
+        cluster.loss(0.1);
+        assertThat(cluster.simulation().network().link()).isEqualTo(far.loss(0.1));
+        cluster.loss(0);
+        assertThat(cluster.simulation().network().link()).isEqualTo(far.loss(0));
     }
 
     @Test
