@@ -2,6 +2,7 @@ package dev.grapevine.examples.spring.orders;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
+import dev.grapevine.WriteResult;
 import dev.grapevine.examples.spring.shared.Order;
 import dev.grapevine.examples.spring.shared.Settings;
 import java.util.List;
@@ -42,10 +43,11 @@ class OrdersController {
         prices.set(product, cents);
     }
 
+    /** The order is confirmed only when the others have it, since this instance may crash at any time. */
     @PostMapping("/orders/{product}")
     Order order(@PathVariable String product) {
         Order order = new Order(UUID.randomUUID().toString(), product, price(product), node.name(), null);
-        orders.put(order.id(), order).join();
+        orders.put(order.id(), order).thenCompose(WriteResult::replicatedToAll).join();
         return order;
     }
 

@@ -37,4 +37,19 @@ class OrdersTest {
             ann.send(1, post("/coupons/ann")).join();
         assertThat(ann.send(1, post("/coupons/ann")).join().getStatus()).isEqualTo(429);
     }
+
+    @SimulatedClusterTest(
+            seeds = 1,
+            properties = {"spring.application.name=orders", "shop.invoice-interval=-"})
+    void aConfirmedOrderSurvivesTheInstanceThatTookIt(SimulatedApplication shop, SimulatedCluster cluster) {
+        SimulatedBrowser ann = shop.newBrowser();
+        assertThat(ann.send(0, put("/prices/tea/400")).join().getStatus()).isEqualTo(200);
+        cluster.after(Duration.ofSeconds(1), cluster.partition(0)::heal);
+        assertThat(ann.send(0, post("/orders/tea")).join().getStatus()).isEqualTo(200);
+
+        cluster.crash(0);
+        cluster.runFor(Duration.ofMinutes(1));
+
+        assertThat(shop.bean(1, OrdersController.class).orders()).hasSize(1);
+    }
 }
