@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  * or {@link #eventually}, in {@code join()} on a node's future, or in {@link Grapevine#awaitMembers}. Idle time costs
  * nothing. All randomness derives from the seed, so runs are reproducible.
  *
- * <p>Listeners run in virtual time and may wait too. An exception in a listener fails the test. Calls from threads that
+ * <p>Listeners run in virtual time and may wait too. An exception in a listener fails the test. In a request handler, a
+ * job or a listener of a lock, only an {@link Error} does, such as a failed assertion. Calls from threads that
  * the test starts itself are rejected, since they would not be deterministic.
  */
 public final class SimulatedCluster implements AutoCloseable {
