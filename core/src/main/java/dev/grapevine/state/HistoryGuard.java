@@ -269,6 +269,12 @@ final class HistoryGuard {
                 : "it belongs to another installation, or to one that began apart more than maxSeparation ago";
         reconciliation.abort();
         Map<StateKey, Entry> dropped = context.store.forget(log -> !isKept(log, peer));
+        boolean losesDeletes = awaitsGeneration != null;
+        if (!losesDeletes && dropped.entrySet().stream().anyMatch(old -> hasReplaced(old.getKey(), old.getValue()))) {
+            losesDeletes = true;
+            earlierOrigins.forEach(waits::onReplacedSetAside);
+            waits.onReplacedSetAside(context.sharedOrigin);
+        }
         // These are about the history that ends here, whoever has written them.
         for (KeyedEntry left : context.store.historyEntries()) {
             dropped.putIfAbsent(left.key(), left.entry());
@@ -280,9 +286,20 @@ final class HistoryGuard {
                         || !old.getValue().hasValue()
                         || old.getValue().hasSiblingsOf(context.store.entryOf(old.getKey())));
         join(peer);
-        if (dropped.isEmpty() && awaitsGeneration == null) return; // or this process loses deletes
+        if (dropped.isEmpty() && !losesDeletes) return;
         CoverageProbe.STATE_SET_ASIDE.hit();
         context.publish(new StateEvent.SetAside(dropped, reason, context.nowNanos));
+    }
+
+    /**
+     * Returns whether this process has written an entry, and relies on its version vector to remove the earlier values. A
+     * timestamp needs none, and neither does an element that is added to a set.
+     */
+    private boolean hasReplaced(StateKey key, Entry entry) {
+        return entry.context().get(context.sharedOrigin) != 0
+                && !Checkpoint.isKey(key)
+                && !Namespaces.isLww(key)
+                && !(Namespaces.isSet(key) && entry.hasValue());
     }
 
     /** Draws the cluster's id, unless it has one. The replica must have shared entries. */

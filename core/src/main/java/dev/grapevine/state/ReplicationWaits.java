@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class ReplicationWaits {
     private static final String SET_ASIDE =
             "the write was set aside: this node's state could not be merged with the cluster's";
+    private static final String REPLACED_NOTHING =
+            "the write may have removed or replaced nothing, because this node has since set aside the state that it"
+                    + " was made on: repeat it after the initial sync";
 
     /** Waits that need other members do not share a queue: a silent member stalls only those that need it. */
     private record Goal(Origin origin, int members) {}
@@ -51,6 +54,7 @@ final class ReplicationWaits {
     private final BiConsumer<Long, Object> completer;
     private final Map<Goal, WaitQueue> queues = new LinkedHashMap<>();
     private final Timers<Wait> timeouts = new Timers<>();
+    private final Map<Long, Long> doubtfulUpTo = new TreeMap<>(); // versions, by the run id of a local origin
     private int viewChanges;
     private @Nullable Origin setAside;
 
@@ -71,6 +75,8 @@ final class ReplicationWaits {
     void add(long id, StateCommand.AwaitReplication command) {
         if (setAside != null && command.runId() == setAside.runId())
             throw new CommandRejectedException(RejectionReason.CONFLICT, SET_ASIDE);
+        if (command.version() > 0 && command.version() <= doubtfulUpTo.getOrDefault(command.runId(), 0L))
+            throw new CommandRejectedException(RejectionReason.CONFLICT, REPLACED_NOTHING);
         Origin origin = context.originFor(command.key());
         long lastVersion = context.store.visibleVersion(origin);
         // The writes of an earlier generation have new versions.
@@ -109,11 +115,24 @@ final class ReplicationWaits {
     /** Fails the waits for the writes of a local origin, which this node has dropped. */
     void onSetAside(Origin origin) {
         setAside = origin;
+        fail(origin, SET_ASIDE);
+    }
+
+    /**
+     * Fails the waits for all writes so far of a local origin, which this node has kept without what some of them replaced. A wait
+     * covers all earlier versions, and the writes of a batch share one, so it cannot tell them apart.
+     */
+    void onReplacedSetAside(Origin origin) {
+        doubtfulUpTo.put(origin.runId(), context.store.visibleVersion(origin));
+        fail(origin, REPLACED_NOTHING);
+    }
+
+    private void fail(Origin origin, String reason) {
         queues.forEach((goal, queue) -> {
             while (goal.origin.equals(origin) && !queue.waits.isEmpty()) {
                 Wait wait = queue.waits.removeFirst();
                 timeouts.cancel(wait);
-                completer.accept(wait.id, new TimedOut(SET_ASIDE, List.of()));
+                completer.accept(wait.id, new TimedOut(reason, List.of()));
             }
         });
     }

@@ -392,6 +392,43 @@ class SeparationTest {
         assertThat(map(2).get("kept")).hasValue("unreplicated");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"set", "counter", "neither"})
+    void aRemovalFromStateThatIsThenSetAsideIsNotConfirmed(String removesFrom) {
+        start(ofSeconds(20));
+        stop(3, 4, 5);
+        cluster.await(cluster.await(counter(0).add(5)).replicatedToAll());
+        stop(2);
+        cluster.runFor(ofMinutes(1));
+
+        cluster.start(2);
+        WriteResult early = cluster.await(
+                switch (removesFrom) {
+                    case "set" -> admins(2).remove("mallory");
+                    case "counter" -> counter(2).delete();
+                    default -> {
+                        admins(2).add("mallory");
+                        counter(2).add(1);
+                        yield map(2).remove("mallory");
+                    }
+                });
+        CompletableFuture<?> pending = early.replicatedToAll();
+        cluster.await(cluster.node(2).initialSync());
+
+        if (removesFrom.equals("neither")) {
+            cluster.await(pending);
+            assertThat(map(0).get("mallory")).isEmpty();
+        } else {
+            assertThatThrownBy(() -> cluster.await(pending)).hasMessageContaining("set aside");
+            assertThatThrownBy(() -> cluster.await(early.replicatedToAll())).hasMessageContaining("set aside");
+        }
+        cluster.await(cluster.await(admins(2).remove("absent")).replicatedToAll());
+        cluster.await(cluster.await(admins(2).remove("mallory")).replicatedToAll());
+        cluster.await(cluster.await(counter(2).delete()).replicatedToAll());
+        assertThat(admins(0).elements()).isEmpty();
+        assertThat(counter(0).value()).isZero();
+    }
+
     @Test
     @Tag("slow")
     void aVolumeThatReturnsJustInTimeIsMergedHoweverLongThatTakes() {
