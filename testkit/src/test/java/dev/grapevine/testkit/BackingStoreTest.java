@@ -35,6 +35,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members without volumes keep the map "flags" in a store. */
 class BackingStoreTest {
@@ -231,6 +233,29 @@ class BackingStoreTest {
                 .singleElement()
                 .asString()
                 .contains("flags", "connection refused");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLeaveBeforeTheInitialSyncSaysWhetherTheStoreLacksWritesOfOthers(boolean isSaved) {
+        cluster.node(1).close();
+        cluster.node(2).close();
+        if (!isSaved) cutOff.add(0);
+        cluster.await(flags(0).put("k", "1"));
+        for (int i = 0; i < 10; i++) flags(0).put("large" + i, "x".repeat(100_000)); // these hold up the sync
+        cluster.runFor(ofSeconds(1));
+        cluster.simulation().bandwidth(cluster.host(0), 100_000);
+        cluster.start(1);
+        cluster.eventually("it arrives", ofSeconds(10), () -> flags(1).get("k").isPresent());
+        cluster.crash(0);
+        flags(1).put("own", "1");
+
+        List<String> unconfirmed = cluster.await(cluster.node(1).leave()).unconfirmed();
+
+        assertThat(unconfirmed.stream().filter(line -> line.contains("flags") && line.contains("initial sync")))
+                .hasSize(isSaved ? 0 : 1);
+        assertThat(rows).containsKey("own");
+        assertThat(rows.containsKey("k")).isEqualTo(isSaved);
     }
 
     @Test

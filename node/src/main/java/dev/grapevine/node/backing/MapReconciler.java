@@ -71,6 +71,16 @@ record MapReconciler(Replica replica, StoreCalls store, UnsavedRows unsaved, lon
         return new Differences(ahead, outdated);
     }
 
+    /** Returns whether the replica has writes that the store lacks, and saves none. Without entries it does not need the store. */
+    boolean isAheadOfStore(String map) throws Exception {
+        List<StateKey> keys = new ArrayList<>();
+        Namespaces.forEachEntry(replica.store(), Namespaces.lwwMap(map), (key, entry) -> keys.add(key));
+        if (keys.isEmpty()) return false;
+        UnsavedRows lacking = new UnsavedRows();
+        new MapReconciler(replica, store, lacking, retentionMillis).compare(map, store.load(map), 0);
+        return lacking.size() > 0;
+    }
+
     private static long millisOf(Row row) {
         return row.timestamp() >>> 16;
     }

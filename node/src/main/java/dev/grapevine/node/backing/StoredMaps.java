@@ -58,6 +58,7 @@ public final class StoredMaps implements NodeHealth.Check {
     private volatile boolean isLeaving;
     private volatile @Nullable String failure;
     private volatile List<String> outdated = List.of(); // as map/key
+    private volatile List<String> withheld = List.of(); // the maps in which an unsynced leaver is ahead of the store
     private volatile int passSeconds; // written under this lock
 
     // Guarded by this. A pass does what was asked before it began.
@@ -168,11 +169,14 @@ public final class StoredMaps implements NodeHealth.Check {
     /** Saves all for the last time, and returns what is unconfirmed. */
     public CompletableFuture<List<String>> finish() {
         isLeaving = true;
-        return saveAll()
-                .handle((done, error) -> error == null
-                        ? List.of()
-                        : List.of(
-                                "the latest writes of " + String.join(", ", maps) + " in " + store + ": " + problem()));
+        return saveAll().handle((done, error) -> {
+            List<String> behind = error == null ? withheld : maps;
+            if (behind.isEmpty()) return List.of();
+            String cause = error == null
+                    ? "this node has not finished its initial sync, so its copy may be out of date and is not saved"
+                    : problem();
+            return List.of("the latest writes of " + String.join(", ", behind) + " in " + store + ": " + cause);
+        });
     }
 
     private CompletableFuture<Void> afterNextPass(boolean reconciles, long timeoutNanos) {
@@ -257,6 +261,10 @@ public final class StoredMaps implements NodeHealth.Check {
         return true;
     }
 
+    private synchronized boolean isReconciliationDue() {
+        return mustReconcile;
+    }
+
     private synchronized void endPass(@Nullable String error) {
         failure = error;
         isRunning = false;
@@ -278,6 +286,7 @@ public final class StoredMaps implements NodeHealth.Check {
         }
         try {
             unsaved.saveAll(store);
+            if (first == null) withheld = isLeaving && isReconciliationDue() ? mapsAheadOfStore() : List.of();
             if (first == null && reconciles && !isLeaving) {
                 for (var map : rows.entrySet()) reconciler.purge(map.getKey(), map.getValue());
                 turns.onReconciled();
@@ -304,6 +313,13 @@ public final class StoredMaps implements NodeHealth.Check {
         }
         outdated = found;
         if (!isLeaving) onLoaded();
+    }
+
+    /** Only compares: before the initial sync, the replica may be that of an old disk, whose deleted keys must not return. */
+    private List<String> mapsAheadOfStore() throws Exception {
+        List<String> ahead = new ArrayList<>();
+        for (String map : maps) if (reconciler.isAheadOfStore(map)) ahead.add(map);
+        return ahead;
     }
 
     private void onLoaded() {
