@@ -124,7 +124,9 @@ class PropertiesIT {
                 .withPropertyValues(
                         "grapevine.executor=listeners", "grapevine.record=" + folder, "grapevine.record-max-bytes=2MB")
                 .run(context -> {
-                    context.getBean(Grapevine.class).services().register(Service.named("web"));
+                    Grapevine node = context.getBean(Grapevine.class);
+                    node.services().onChange(name -> {});
+                    node.services().register(Service.named("web"));
                     await().until(() -> tasks.get() > 0);
                 });
         assertThat(folder).isNotEmptyDirectory();
