@@ -7,7 +7,10 @@ import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LwwMap;
 import dev.grapevine.management.ManagementRequest;
+import dev.grapevine.management.Paging;
 import dev.grapevine.membership.Profile;
+import dev.grapevine.runtime.ExtensionHost;
+import dev.grapevine.runtime.ExternalInstance;
 import dev.grapevine.runtime.TlsCredentials;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,6 +19,9 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,6 +55,26 @@ class NodeClientIT {
             }
 
             assertThat(map.get("k")).contains("second");
+        }
+    }
+
+    @Test
+    void aRequestBeyondTheQueueLimitIsToldThatTheNodeIsBusy() {
+        CompletableFuture<List<ExternalInstance>> slowCatalog = new CompletableFuture<>();
+        try (Grapevine node = Grapevine.start("busy");
+                ExecutorService tools = Executors.newCachedThreadPool()) {
+            ExtensionHost.of(node).reportExternalServices(slowCatalog::join);
+            var request = new ManagementRequest.Services("", new Paging("", 10));
+            CompletableFuture<?>[] responses = new CompletableFuture<?>[65];
+            try {
+                for (int i = 0; i < responses.length; i++)
+                    responses[i] = CompletableFuture.supplyAsync(
+                            () -> client(node.port(), List.of()).ask(request), tools);
+
+                assertThatThrownBy(CompletableFuture.anyOf(responses)::join).hasMessageContaining("the node is busy");
+            } finally {
+                slowCatalog.complete(List.of());
+            }
         }
     }
 

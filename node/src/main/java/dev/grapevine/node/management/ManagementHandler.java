@@ -14,6 +14,7 @@ import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeEvent.ManagementRequested;
 import dev.grapevine.stack.NodeSettings;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,9 @@ public final class ManagementHandler {
     /** Called on the event loop. */
     public void onRequest(ManagementRequested event) {
         byte[] request = event.request().body();
-        enqueue(queuedOfTools, "tool " + ManagementCodec.kindOf(request), () -> {
+        Consumer<byte[]> reply = response -> driver.post(
+                new NodeCommand.RespondToTool(event.stream(), event.request().id(), response));
+        enqueue(queuedOfTools, "tool " + ManagementCodec.kindOf(request), reply, () -> {
             byte[] response = !allowed
                     ? ManagementCodec.encodeDisabled()
                     : respond(() -> {
@@ -54,15 +57,15 @@ public final class ManagementHandler {
                                 .as(callerOf(event.from(), event.identity(), driver.address(), acceptsPlaintext))
                                 .ask(decoded);
                     });
-            driver.post(new NodeCommand.RespondToTool(
-                    event.stream(), event.request().id(), response));
+            reply.accept(response);
         });
     }
 
     /** Called on the event loop. */
     public void onPeerRequest(RequestReceived request) {
         if (request.payload().length > ManagementCodec.MAX_REQUEST_BYTES) return;
-        enqueue(queuedOfPeers, "peer " + ManagementCodec.kindOf(request.payload()), () -> {
+        Consumer<byte[]> reply = response -> driver.post(new RpcCommand.Respond(request, RpcStatus.OK, response));
+        enqueue(queuedOfPeers, "peer " + ManagementCodec.kindOf(request.payload()), reply, () -> {
             if (driver.machineNanos() >= request.deadlineNanos()) return;
             byte[] response = respond(() -> {
                 if (!allowed) throw ManagementException.refused("has disabled inspection");
@@ -70,13 +73,17 @@ public final class ManagementHandler {
                         ManagementCodec.decodeRequest(PeerRequest.class, request.payload()),
                         request.sender() + certificate(request.identity()));
             });
-            driver.post(new RpcCommand.Respond(request, RpcStatus.OK, response));
+            reply.accept(response);
         });
     }
 
-    /** Requests beyond the queue limit are dropped, and their senders time out. */
-    private void enqueue(AtomicInteger queued, String kind, Runnable task) {
-        if (queued.get() >= MAX_QUEUED) return;
+    /** Rejects a request beyond the queue limit, since silence would look like a fault of the network. */
+    private void enqueue(AtomicInteger queued, String kind, Consumer<byte[]> reply, Runnable task) {
+        if (queued.get() >= MAX_QUEUED) {
+            reply.accept(ManagementCodec.encodeRejection(ManagementException.refused(
+                    "the node is busy with " + MAX_QUEUED + " other requests: try again later")));
+            return;
+        }
         queued.incrementAndGet();
         executor.execute(kind, () -> {
             try {
