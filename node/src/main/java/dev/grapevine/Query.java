@@ -71,11 +71,12 @@ public interface Query<Q, R> {
     Query<Q, R> timeout(Duration timeout);
 
     /**
-     * Sends the query.
+     * Sends the query. A node with seeds first waits until it has reached another member, or assumes a cold start.
      *
      * @param request up to 1024 bytes when encoded
      * @return completes when all members have responded or the deadline has passed. Fails with {@link RejectedException}
-     *     if the request is larger, or too many queries are in flight
+     *     if the request is larger, or too many queries are in flight, and with {@link ClusterTimeoutException} if the
+     *     node is still waiting for its seeds at the deadline
      * @throws IllegalArgumentException if the codec cannot encode the request
      */
     CompletableFuture<Result<R>> send(Q request);

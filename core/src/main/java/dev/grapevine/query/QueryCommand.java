@@ -7,7 +7,8 @@ import java.util.Map;
 public sealed interface QueryCommand extends Command {
     /**
      * Queries all live members with matching tags, including this node. Completes with {@link QueryProtocol.Result}
-     * once all have responded or the timeout expires.
+     * once all have responded or the timeout expires, or with {@link dev.grapevine.protocol.TimedOut} if this node is
+     * still waiting for its seeds then.
      *
      * @param tags required tag values; empty to query all members
      * @param timeoutNanos up to an hour; 0 for a default that depends on the cluster size

@@ -8,6 +8,7 @@ import dev.grapevine.internal.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.query.QueryMessage.Relay;
 import dev.grapevine.query.QueryMessage.Request;
 import dev.grapevine.query.QueryMessage.Response;
@@ -76,18 +77,18 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         final long command;
         final QueryCommand.Start start;
         final long deadlineNanos;
-        final Set<String> recipients;
+        final Set<String> recipients = new LinkedHashSet<>();
         final Set<String> acknowledged = new LinkedHashSet<>();
         final Map<String, MemberResponse> responses = new LinkedHashMap<>();
         int round;
-        Iterator<String> remainingRecipients;
 
-        OutgoingQuery(long command, QueryCommand.Start start, long deadlineNanos, Set<String> recipients) {
+        @Nullable
+        Iterator<String> remainingRecipients; // null while the query waits for this node to join
+
+        OutgoingQuery(long command, QueryCommand.Start start, long deadlineNanos) {
             this.command = command;
             this.start = start;
             this.deadlineNanos = deadlineNanos;
-            this.recipients = recipients;
-            remainingRecipients = recipients.iterator();
         }
     }
 
@@ -197,14 +198,10 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         long timeoutNanos = start.timeoutNanos() > 0
                 ? start.timeoutNanos()
                 : defaultTimeoutNanos(context.liveMembers(), gossipIntervalNanos);
-        Set<String> recipients = new LinkedHashSet<>();
-        for (Member member : context.freshSnapshot().members())
-            if (member.isLive() && matches(member, start.tags())) recipients.add(member.name());
         long id = ids.acquire();
-        running.put(id, new OutgoingQuery(command, start, context.nowNanos() + timeoutNanos, recipients));
+        running.put(id, new OutgoingQuery(command, start, context.nowNanos() + timeoutNanos));
         timers.set(new Timer.Deadline(id), context.nowNanos() + timeoutNanos);
-        if (recipients.isEmpty()) finish(id, effects);
-        else sendRound(id, context, effects);
+        sendRound(id, context, effects);
     }
 
     /** Throws {@link IllegalArgumentException} if no query can have this name. */
@@ -248,6 +245,20 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         if (query == null) return;
         long remainingNanos = query.deadlineNanos - context.nowNanos();
         if (remainingNanos <= 0) return; // after a pause; the deadline's timer is due too
+        if (query.remainingRecipients == null) {
+            // A node that has yet to reach the others would ask only itself, and find nobody missing.
+            if (context.isJoining() && !context.isColdStart()) {
+                timers.set(new Timer.SendRound(id), context.nowNanos() + gossipIntervalNanos);
+                return;
+            }
+            for (Member member : context.freshSnapshot().members())
+                if (member.isLive() && matches(member, query.start.tags())) query.recipients.add(member.name());
+            query.remainingRecipients = query.recipients.iterator();
+            if (query.recipients.isEmpty()) {
+                finish(id, effects);
+                return;
+            }
+        }
         String self = context.self().name();
         Request request = new Request(
                 id,
@@ -299,14 +310,16 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         timers.cancel(new Timer.SendRound(id));
         effects.add(new Effect.Complete<>(
                 query.command,
-                new Result(
-                        query.recipients.size(),
-                        List.copyOf(query.acknowledged),
-                        List.copyOf(query.responses.values()),
-                        query.recipients.stream()
-                                .filter(name -> !query.responses.containsKey(name))
-                                .sorted()
-                                .toList())));
+                query.remainingRecipients == null
+                        ? new TimedOut("no seed has responded yet", List.of())
+                        : new Result(
+                                query.recipients.size(),
+                                List.copyOf(query.acknowledged),
+                                List.copyOf(query.responses.values()),
+                                query.recipients.stream()
+                                        .filter(name -> !query.responses.containsKey(name))
+                                        .sorted()
+                                        .toList())));
     }
 
     // ---- incoming queries

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Query;
 import dev.grapevine.Topic;
 import dev.grapevine.TopicOptions;
 import dev.grapevine.sim.Partition;
@@ -120,5 +121,26 @@ class DeliveryReceiptTest {
                         .join()
                         .missing())
                 .containsExactly("node-1");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 3)
+    void aQueryWaitsUntilItsNodeHasJoined(SimulatedCluster cluster) {
+        Query<String, String> query = cluster.add().query("q", Codec.STRING, Codec.STRING);
+
+        assertThat(query.send("").join().missing()).contains("node-0", "node-1");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aQueryFailsWhileTheSeedsAreSilentAndRunsAfterAColdStart(SimulatedCluster cluster) {
+        cluster.partition(1);
+        cluster.restart(1);
+        Query<String, String> query = cluster.node(1).query("q", Codec.STRING, Codec.STRING);
+        query.onRequest(request -> request.respond("here"));
+
+        assertThatThrownBy(query.send("")::join)
+                .hasCauseInstanceOf(ClusterTimeoutException.class)
+                .hasMessageContaining("no seed has responded yet");
+        assertThat(query.timeout(Duration.ofMinutes(1)).send("").join().responses())
+                .hasSize(1);
     }
 }

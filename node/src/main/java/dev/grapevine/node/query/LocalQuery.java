@@ -1,5 +1,6 @@
 package dev.grapevine.node.query;
 
+import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Query;
 import dev.grapevine.RejectedException;
 import dev.grapevine.Response;
@@ -9,6 +10,7 @@ import dev.grapevine.node.codec.CheckedCodec;
 import dev.grapevine.node.listeners.ListenerRegistry;
 import dev.grapevine.node.members.MemberList;
 import dev.grapevine.node.tasks.Waits;
+import dev.grapevine.protocol.TimedOut;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryProtocol;
 import dev.grapevine.query.QueryReceived;
@@ -83,7 +85,12 @@ public record LocalQuery<Q, R>(
             return driver.failed(new RejectedException(e.reason(), e.getMessage()));
         }
         return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
-                .thenApply(reply -> decode((QueryProtocol.Result) reply));
+                .thenApply(reply -> {
+                    if (reply instanceof TimedOut timedOut)
+                        throw new ClusterTimeoutException(
+                                "query " + name + " timed out: " + timedOut.reason(), timedOut.missing());
+                    return decode((QueryProtocol.Result) reply);
+                });
     }
 
     private Result<R> decode(QueryProtocol.Result result) {
