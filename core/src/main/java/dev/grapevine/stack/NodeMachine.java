@@ -299,6 +299,10 @@ public final class NodeMachine implements Machine {
     }
 
     private void onCommand(long id, MemberCommand command) {
+        // The announcement of the leave is the last version of this node's record.
+        if (membership.isLeaving()
+                && (command instanceof MemberCommand.SetTags || command instanceof MemberCommand.SetAddress))
+            throw new CommandRejectedException(RejectionReason.CLOSED, "the node is leaving the cluster");
         if (command instanceof MemberCommand.ForceLeave(String name)) {
             Member member = membership.member(name);
             // A ring may still wait for a member that the member list has dropped.

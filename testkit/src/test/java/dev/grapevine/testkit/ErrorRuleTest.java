@@ -313,6 +313,24 @@ class ErrorRuleTest {
         assertAll(node, NULLS, "throws NullPointerException");
     }
 
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aNodeThatHasAnnouncedItsLeaveRejectsNewTagsAndAddresses(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        CompletableFuture<?> left = node.leave();
+        cluster.eventually(
+                "the leave is announced",
+                Duration.ofMinutes(1),
+                () -> cluster.node(1).members().stream().anyMatch(member -> !member.isLive()));
+        assertThat(left).isNotDone();
+
+        for (CompletableFuture<Void> change :
+                List.of(node.setTags(Map.of("k", "v")), node.setAdvertised(node.address())))
+            assertThatThrownBy(change::join)
+                    .cause()
+                    .isInstanceOfSatisfying(
+                            RejectedException.class, e -> assertThat(e.reason()).isEqualTo(CLOSED));
+    }
+
     @GrapevineTest(nodes = 1, seeds = 1)
     void anArgumentAtItsLimitIsAccepted(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);
