@@ -74,7 +74,7 @@ public final class EncryptionKeys {
 
     /** Returns a copy with {@code key} as the primary key; throws if it is not installed. */
     public EncryptionKeys use(byte[] key) {
-        Key primary = requireInstalled(key);
+        Key primary = requireInstalled(key, "install it first");
         List<Key> ordered = new ArrayList<>(keys);
         ordered.remove(primary);
         ordered.add(0, primary);
@@ -83,7 +83,7 @@ public final class EncryptionKeys {
 
     /** Returns a copy without {@code key}; throws if it is the primary key or not installed. */
     public EncryptionKeys remove(byte[] key) {
-        Key removed = requireInstalled(key);
+        Key removed = requireInstalled(key, "there is nothing to remove");
         if (keys.get(0).equals(removed))
             throw new CommandRejectedException(
                     RejectionReason.CONFLICT, "cannot remove the primary key: use another one first");
@@ -138,10 +138,10 @@ public final class EncryptionKeys {
         return keys.get(0).id();
     }
 
-    private Key requireInstalled(byte[] key) {
+    private Key requireInstalled(byte[] key, String advice) {
         Key installed = keyOf(key);
         if (!keys.contains(installed))
-            throw new CommandRejectedException(RejectionReason.CONFLICT, "key is not in the keyring: install it first");
+            throw new CommandRejectedException(RejectionReason.CONFLICT, "key is not in the keyring: " + advice);
         return installed;
     }
 

@@ -184,7 +184,8 @@ class EnvelopeTest {
         assertThat(ring.install(OLD_KEY)).isSameAs(ring);
         assertThatThrownBy(() -> ring.remove(OLD_KEY)).hasMessageContaining("use another one first");
         assertThatThrownBy(() -> ring.use(NEW_KEY)).hasMessageContaining("install it first");
-        assertThatThrownBy(() -> ring.remove(NEW_KEY)).hasMessageContaining("install it first");
+        assertThatThrownBy(() -> ring.remove(NEW_KEY))
+                .hasMessage("key is not in the keyring: there is nothing to remove");
         assertThatThrownBy(() -> EncryptionKeys.of(new byte[16])).hasMessageContaining("32 bytes: 16");
         EncryptionKeys full = ring;
         for (int i = 2; i <= EncryptionKeys.MAX_KEYS; i++) full = full.install(key(i));
