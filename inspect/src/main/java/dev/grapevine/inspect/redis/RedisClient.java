@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -212,6 +213,30 @@ public final class RedisClient {
         } catch (IOException | JedisException | IllegalArgumentException e) {
             throw failure(e);
         }
+    }
+
+    /**
+     * Like {@link #call}, at an address that should lead to {@code node}. That node has just answered {@code CLUSTER NODES} with the
+     * same login, so a server that denies either is another one. The commands must {@link #attempt} what may be denied.
+     */
+    <T> T callNode(RedisNodeLine node, Endpoint server, Function<Jedis, T> commands) throws RedisFailure {
+        String other = "another server responds there";
+        Optional<T> result;
+        try {
+            result = call(server, jedis -> isNode(jedis, node) ? Optional.of(commands.apply(jedis)) : Optional.empty());
+        } catch (RedisFailure e) {
+            if (e.kind() != Kind.DENIED) throw e;
+            // Without the advice, which is for the server that the operator has named.
+            throw new RedisFailure(Kind.WRONG_ADDRESS, other + ": " + e.reason().split("; ", 2)[0]);
+        }
+        return result.orElseThrow(() -> new RedisFailure(Kind.WRONG_ADDRESS, other));
+    }
+
+    private static boolean isNode(Jedis jedis, RedisNodeLine node) {
+        return jedis.clusterNodes()
+                .lines()
+                .map(line -> RedisNodeLine.parse(line, node.host()))
+                .anyMatch(line -> line.is("myself") && line.id().equals(node.id()));
     }
 
     /** Runs commands within a {@link #call}, and returns how they failed; null if they did not. */

@@ -135,7 +135,7 @@ public final class RedisInspector implements SnapshotSource {
                     if (node.is("slave") && !address.toString().equals(node.name()))
                         threads.execute(() -> {
                             try {
-                                client.call(client.endpoint(address, node, contact), Jedis::isConnected);
+                                client.callNode(node, client.endpoint(address, node, contact), Jedis::isConnected);
                             } catch (RedisFailure e) {
                                 failures.put(
                                         node.id(),

@@ -33,7 +33,7 @@ record RedisProbe(
     static RedisProbe run(RedisClient client, RedisClient.Endpoint server, RedisNodeLine master) {
         String key = keyOf(master);
         try {
-            return client.call(server, jedis -> {
+            return client.callNode(master, server, jedis -> {
                 long startNanos = System.nanoTime();
                 RedisFailure read = client.attempt(() -> jedis.get(key));
                 if (read != null && read.kind() != Kind.DENIED) return failed(server, read);

@@ -428,6 +428,25 @@ class RedisHealthIT {
     }
 
     @Test
+    void anAnnouncedHostNameLeadsToAnUnrelatedServer() throws Exception {
+        for (Jedis server : all)
+            server.configSet(
+                    Map.of("cluster-announce-hostname", "localhost", "cluster-preferred-endpoint-type", "hostname"));
+        master.configSet("cluster-announce-hostname", "127.0.0.2");
+        await(() -> all.stream()
+                .flatMap(server -> server.clusterNodes().lines())
+                .allMatch(line -> line.contains(",localhost") || line.contains(",127.0.0.2")));
+        Jedis unrelated = servers.start("--cluster-enabled", "no");
+        unrelated.ping(); // connects, before the server moves
+        unrelated.configSet("bind", "127.0.0.2");
+        unrelated.configSet("port", "" + addressOf(master).getPort());
+        assertHealth(ADMIN, Status.DOWN, "another server responds there");
+
+        unrelated.configSet("requirepass", "other");
+        assertHealth(ADMIN, Status.DOWN, "another server responds there: NOAUTH");
+    }
+
+    @Test
     void anAnnouncedPortIsWrong() throws Exception {
         master.configSet("cluster-announce-port", "1");
         await(() -> all.stream().allMatch(server -> server.clusterNodes().contains(":1@")));
