@@ -15,6 +15,7 @@ module dev.grapevine {
             dev.grapevine.spring,
             dev.grapevine.caffeine,
             dev.grapevine.grpc,
+            dev.grapevine.micrometer,
             dev.grapevine.tls,
             dev.grapevine.serf,
             dev.grapevine.redis,

@@ -6,6 +6,7 @@ import dev.grapevine.Meters.Sample;
 import dev.grapevine.Metric;
 import dev.grapevine.Subscription;
 import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.runtime.ExtensionHost;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -55,8 +56,10 @@ final class RegistryBinding implements Meters.Listener {
     static RegistryBinding open(Grapevine node, MeterRegistry registry) {
         RegistryBinding binding = new RegistryBinding(node, registry);
         binding.keep(node.meters().onSample(binding));
-        binding.keep(node.onMember(change -> binding.countChanges(change.kind(), 1)));
-        binding.keep(node.every(UPDATE_INTERVAL, binding::update));
+        // Not on the application's executor: the meters matter most when that is stuck.
+        ExtensionHost host = ExtensionHost.of(node);
+        binding.keep(host.listenInternally(() -> node.onMember(change -> binding.countChanges(change.kind(), 1))));
+        binding.keep(host.every(UPDATE_INTERVAL, binding::update));
         for (Kind kind : Kind.values()) binding.countChanges(kind, 0);
         binding.update();
         return binding;

@@ -1,9 +1,9 @@
 package dev.grapevine.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.runtime.DatagramFilter;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketEnvironment;
@@ -25,18 +25,14 @@ class GrapevineMetricsIT {
     @Test
     @Tag("smoke")
     void countsMembersPacketsAndChanges() {
-        CompletableFuture<Void> left = new CompletableFuture<>();
         Grapevine a = Grapevine.start("a");
         try (a) {
             new GrapevineMetrics(a).bindTo(registry);
-            a.onMember(change -> {
-                if (change.kind() == Kind.LEFT) left.complete(null); // runs after the metrics listener
-            });
             assertThat(members("alive")).isEqualTo(1);
             try (Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
                 b.awaitMembers(2, Duration.ofSeconds(10));
             }
-            left.orTimeout(10, TimeUnit.SECONDS).join();
+            await().atMost(Duration.ofSeconds(10)).until(() -> changes("left") > 0);
 
             assertThat(changes("joined")).isEqualTo(1);
             assertThat(changes("left")).isEqualTo(1);
@@ -60,6 +56,21 @@ class GrapevineMetricsIT {
                             .isNotBlank());
         }
         assertThat(registry.getMeters()).isEmpty();
+    }
+
+    @Test
+    void countsChangesWhileTheApplicationsExecutorIsStuck() {
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        try (Grapevine a =
+                Grapevine.builder("a").executor(release::thenRunAsync).start()) {
+            new GrapevineMetrics(a).bindTo(registry);
+            try (Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
+                b.awaitMembers(2, Duration.ofSeconds(10));
+                await().atMost(Duration.ofSeconds(10)).until(() -> changes("joined") == 1);
+            } finally {
+                release.complete(null);
+            }
+        }
     }
 
     private double members(String status) {
