@@ -54,7 +54,7 @@ public interface StateBackup {
      *
      * @return the number of keys
      * @throws RejectedException as {@code CONFLICT}, after it has written what this node has, if the replica is not {@linkplain
-     *     NodeHealth#isCurrent current}. Such an export must not replace a good one
+     *     NodeHealth#isCurrent current} throughout, or sets state aside meanwhile. Such an export must not replace a good one
      */
     long exportTo(OutputStream out, String... collections) throws IOException;
 

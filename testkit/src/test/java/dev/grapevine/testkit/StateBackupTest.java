@@ -175,6 +175,57 @@ class StateBackupTest {
     }
 
     @Test
+    void aMemberThatIsCutOffDuringAnExportDoesNotVouchForIt() {
+        for (int i = 0; i < 40; i++) // more than one page
+        state(1).lwwMap("large", Codec.STRING).put("k" + i, "x".repeat(30_000)).join();
+        ByteArrayOutputStream slow = new ByteArrayOutputStream() {
+            @Override
+            public void write(byte[] page) {
+                if (size() == 0) {
+                    cluster.partition(1);
+                    cluster.eventually(
+                            "it notices",
+                            ofMinutes(1),
+                            () -> !cluster.node(1).health().isCurrent());
+                }
+                writeBytes(page);
+            }
+        };
+        assertThat(cluster.runUntil(() -> cluster.node(1).health().isReady(), ofMinutes(1)))
+                .isTrue();
+
+        assertThatThrownBy(() -> state(1).backup().exportTo(slow)).hasMessageContaining("is not current");
+    }
+
+    @Test
+    void aMemberThatSetsStateAsideDuringAnExportDoesNotVouchForIt() {
+        cluster.settings(
+                i -> Grapevine.builder("n" + i).maxSeparation(ofMinutes(10)).reapFailedAfter(ofMinutes(1)));
+        cluster.add();
+        cluster.awaitJoined();
+        for (int i = 0; i < 40; i++) // more than one page
+        state(2).lwwMap("large", Codec.STRING).put("k" + i, "x".repeat(30_000)).join();
+        cluster.runFor(ofSeconds(5));
+        ByteArrayOutputStream slow = new ByteArrayOutputStream() {
+            @Override
+            public void write(byte[] page) {
+                if (size() == 0) {
+                    Fault partition = cluster.partition(2);
+                    state(0).lwwMap("large", Codec.STRING).remove("k0");
+                    cluster.runFor(ofMinutes(12));
+                    partition.heal();
+                    cluster.runFor(ofMinutes(2));
+                    assertThat(state(2).backup().setAside()).isNotEmpty();
+                    assertThat(cluster.node(2).health().isCurrent()).isTrue();
+                }
+                writeBytes(page);
+            }
+        };
+
+        assertThatThrownBy(() -> state(2).backup().exportTo(slow)).hasMessageContaining("is not current");
+    }
+
+    @Test
     void twoImportsAtOnceDoNotCountTwice() throws IOException {
         for (int i = 0; i < 2; i++)
             state(0).backup()

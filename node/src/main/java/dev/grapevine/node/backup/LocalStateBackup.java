@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,9 +44,18 @@ public final class LocalStateBackup implements StateBackup {
 
     @Override
     public long exportTo(OutputStream out, String... collections) throws IOException {
-        boolean wasCurrent = isCurrent();
-        long keys = write(from -> exportPage(List.of(collections), from), out);
-        if (!wasCurrent) throw notCurrent("the export may be incomplete: make it on another member");
+        long setAsideBefore = setAside.events();
+        AtomicBoolean wasCurrent = new AtomicBoolean(isCurrent());
+        long keys = write(
+                from -> {
+                    ExportPage page = exportPage(List.of(collections), from);
+                    // A slow stream leaves much time between two pages. After a set-aside, the earlier ones have
+                    // dropped values.
+                    if (!isCurrent() || setAside.events() != setAsideBefore) wasCurrent.set(false);
+                    return page;
+                },
+                out);
+        if (!wasCurrent.get()) throw notCurrent("the export may be incomplete: make it on another member");
         return keys;
     }
 

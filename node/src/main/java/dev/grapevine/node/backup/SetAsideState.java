@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public final class SetAsideState implements NodeHealth.Check {
     private final NavigableMap<Long, SetAsidePart> parts = new TreeMap<>(); // guarded by this, like the next two
     private long usedBytes;
     private long nextId;
+    private final AtomicLong events = new AtomicLong();
     private volatile List<StateBackup.SetAside> summary = List.of();
 
     /** @param discards whether to keep nothing from now on */
@@ -57,6 +59,7 @@ public final class SetAsideState implements NodeHealth.Check {
     /** Must see an event before the store does, so that the log has the values no later than their deletion. */
     public void onEvent(Event event) {
         if (!(event instanceof StateEvent.SetAside dropped)) return;
+        events.incrementAndGet();
         if (discards || !keep(dropped)) notKept.add(HealthReasons.setAside(dropped));
     }
 
@@ -165,6 +168,11 @@ public final class SetAsideState implements NodeHealth.Check {
                             first.reason(),
                             first.since()));
         summary = List.copyOf(rows.values());
+    }
+
+    /** Returns how often this process has set state aside, whether or not it was kept. */
+    long events() {
+        return events.get();
     }
 
     List<StateBackup.SetAside> summary() {
