@@ -36,9 +36,9 @@ class Shipping {
         for (Order order : orders.asMap().values()) {
             if (order.shippedBy() != null || !ring.owns(order.id())) continue;
             Order shipped = new Order(order.id(), order.product(), order.cents(), order.takenBy(), node.name());
-            orders.put(order.id(), shipped).join();
             LOG.info("shipping order {}", order.id()); // the storefront logs the message with the same trace id
             shipments.publish(shipped).join();
+            orders.put(order.id(), shipped).join(); // last, so that the next run repeats whatever has failed
         }
     }
 }
