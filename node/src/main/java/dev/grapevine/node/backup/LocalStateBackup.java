@@ -44,14 +44,11 @@ public final class LocalStateBackup implements StateBackup {
 
     @Override
     public long exportTo(OutputStream out, String... collections) throws IOException {
-        long setAsideBefore = setAside.events();
         AtomicBoolean wasCurrent = new AtomicBoolean(isCurrent());
         long keys = write(
                 from -> {
                     ExportPage page = exportPage(List.of(collections), from);
-                    // A slow stream leaves much time between two pages. After a set-aside, the earlier ones have
-                    // dropped values.
-                    if (!isCurrent() || setAside.events() != setAsideBefore) wasCurrent.set(false);
+                    if (!isExportCurrent(from)) wasCurrent.set(false);
                     return page;
                 },
                 out);
@@ -62,6 +59,15 @@ public final class LocalStateBackup implements StateBackup {
     /** Returns whether the replica has been synced and loaded, and does not lag. */
     public boolean isCurrent() {
         return isCurrent.getAsBoolean();
+    }
+
+    /** Returns whether the replica is current, and has set nothing aside since the first page of the export with this cursor. */
+    public boolean isExportCurrent(String from) {
+        return isCurrent() && (from.isEmpty() || from.startsWith(cursorPrefix()));
+    }
+
+    private String cursorPrefix() {
+        return setAside.events() + " ";
     }
 
     private RejectedException notCurrent(String consequence) {
@@ -91,7 +97,10 @@ public final class LocalStateBackup implements StateBackup {
         if (!replica.driver().closed().isDone())
             replica.afterAcceptedWrites(() -> CompletableFuture.completedFuture(true))
                     .join();
-        return ExportPage.of(new ReplicaSource(replica), collections, from, nowMillis());
+        int keyStart = from.indexOf(' ') + 1;
+        String prefix = from.isEmpty() ? cursorPrefix() : from.substring(0, keyStart);
+        ExportPage page = ExportPage.of(new ReplicaSource(replica), collections, from.substring(keyStart), nowMillis());
+        return page.next().isEmpty() ? page : new ExportPage(page.text(), page.keys(), prefix + page.next());
     }
 
     public ExportPage exportSetAsidePage(List<String> collections, String from) {

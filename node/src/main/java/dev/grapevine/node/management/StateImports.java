@@ -35,7 +35,7 @@ record StateImports(MemberList memberList, LocalStateBackup backup, StateReports
         ExportPage page = request.ofSetAside()
                 ? backup.exportSetAsidePage(request.collections(), request.from())
                 : backup.exportPage(request.collections(), request.from());
-        boolean isCurrent = request.ofSetAside() || backup.isCurrent();
+        boolean isCurrent = request.ofSetAside() || backup.isExportCurrent(request.from());
         return new ExportReport(memberList.self(), isCurrent, page.text(), page.keys(), page.next());
     }
 
