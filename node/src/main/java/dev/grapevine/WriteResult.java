@@ -17,7 +17,8 @@ public interface WriteResult {
      * state).
      *
      * <p>It does not complete while half of the members or more have failed together (within 20 s of each other) and no others have taken their places,
-     * because this node may then be in a minority partition.
+     * because this node may then be in a minority partition. A node that has just started counts only the members that it
+     * has met since; {@link #replicatedToQuorum(Duration)} also counts those in its data directory.
      *
      * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the write keeps replicating
      */

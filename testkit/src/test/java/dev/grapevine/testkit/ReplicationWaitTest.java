@@ -56,6 +56,20 @@ class ReplicationWaitTest {
                 .isGreaterThanOrEqualTo(3);
     }
 
+    /** A StatefulSet starts its next pod only when the last one is ready, and that may write first. */
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void theFirstNodeToRestartCanWaitForAllButNotForAQuorum(SimulatedCluster cluster) {
+        cluster.simulateDisks();
+        cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(Path.of("node-" + i)));
+        cluster.runFor(Duration.ofSeconds(15));
+        for (int i = 0; i < 3; i++) cluster.crash(i);
+        cluster.start(0);
+
+        WriteResult write = write(cluster);
+        assertThat(write.replicatedToAll().join().members()).containsExactly("node-0");
+        assertThatThrownBy(write.replicatedToQuorum()::join).hasCauseInstanceOf(ClusterTimeoutException.class);
+    }
+
     /** A client retries a removal on another node, which has the first one already. */
     @GrapevineTest(nodes = 3, seeds = 2)
     void aRepeatedRemovalIsReplicatedOnlyOnceEveryMemberHasIt(SimulatedCluster cluster) {
