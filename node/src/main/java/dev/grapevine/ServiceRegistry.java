@@ -13,7 +13,8 @@ import java.util.function.Consumer;
 /**
  * The service registry. Each node registers its own services, which are replicated to all members; lookups are local.
  * After a restart with a data directory, a node's previous services stay registered for one minute and are then removed
- * unless it has registered them again.
+ * unless it has registered them again. After a crash without one, they stay until it writes node state, and at most
+ * for ten seconds after the restart, so that clients see no gap. To prefer a gap, use {@link #registerUntilRestart}.
  * <pre>{@code
  * node.services().register(Service.named("web").port(8080));
  * List<Instance> web = other.services().healthy("web");

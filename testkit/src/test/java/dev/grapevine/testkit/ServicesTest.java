@@ -186,6 +186,28 @@ class ServicesTest {
         }
     }
 
+    @Test
+    void aServiceBridgesACrashWithoutADiskUntilTheNextWriteOrForTenSeconds() {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.settings(number -> Grapevine.builder("shop-" + number));
+            cluster.awaitJoined();
+            for (int i = 1; i <= 2; i++) {
+                cluster.await(cluster.await(cluster.node(i).services().register(Service.named("web")))
+                        .replicatedToAll());
+                cluster.crash(i);
+                cluster.start(i);
+            }
+            cluster.runFor(Duration.ofSeconds(5));
+            assertThat(healthy(cluster.node(0), "web")).containsExactly("shop-1:0", "shop-2:0");
+
+            cluster.node(1).services().register(Service.named("db"));
+            cluster.runFor(Duration.ofSeconds(1));
+            assertThat(healthy(cluster.node(0), "web")).containsExactly("shop-2:0");
+            cluster.runFor(Duration.ofSeconds(5));
+            assertThat(healthy(cluster.node(0), "web")).isEmpty();
+        }
+    }
+
     /** Node state belongs to the member and survives a restart; services belong to the process. */
     @Test
     void aRestoredServiceIsRemovedUnlessRegisteredAgain(@TempDir Path directory) {
