@@ -112,6 +112,7 @@ public final class Membership {
     private final AntiEntropy antiEntropy;
     private final MemberAnnouncer announcer;
     private final JoinHandler joinHandler;
+    private final LeaveAnnouncer leaveAnnouncer;
     private final ViewStrategy view;
     private BooleanSupplier isNeeded = () -> false;
     private boolean started;
@@ -136,6 +137,7 @@ public final class Membership {
         antiEntropy = new AntiEntropy(context, memberUpdates, prober);
         announcer = new MemberAnnouncer(context, memberUpdates, antiEntropy);
         joinHandler = new JoinHandler(context, memberUpdates, prober, announcer);
+        leaveAnnouncer = new LeaveAnnouncer(context, prober);
         view = settings.partialView()
                 ? new PartialView(context, memberUpdates, seeds, prober, antiEntropy)
                 : new FullView(context, memberUpdates, suspicions, prober, antiEntropy, announcer, joinHandler);
@@ -254,6 +256,7 @@ public final class Membership {
                 case Timer.AnnounceDue(Message.Announce.Kind kind) -> joinHandler.flushBatch(kind);
                 case Timer.OverlayDue() -> view.tick();
                 case Timer.LeaveEnd() -> {
+                    leaveAnnouncer.retryOverTcp();
                     long endNanos = context.handshakes.allSentNanos(leaveNanos) + leaveGossipNanos;
                     if (endNanos <= context.nowNanos && isNeeded.getAsBoolean())
                         endNanos = context.nowNanos + context.settings.gossipIntervalNanos();
@@ -289,9 +292,11 @@ public final class Membership {
         leaveNanos = context.nowNanos;
         leaveGossipNanos = rounds * context.settings.gossipIntervalNanos();
         // Without peers there is nobody to notify, except a seed whose answer to a join may be under way.
-        if (context.table.live() == 0)
+        if (!leaveAnnouncer.announce() && context.table.live() == 0)
             leaveGossipNanos = Math.max(0, context.lastJoinNanos + leaveGossipNanos - leaveNanos);
-        context.timers.set(new Timer.LeaveEnd(), leaveNanos + leaveGossipNanos);
+        // Peers have the first round to ack, and TCP has the others.
+        context.timers.set(
+                new Timer.LeaveEnd(), leaveNanos + Math.min(leaveGossipNanos, context.settings.gossipIntervalNanos()));
     }
 
     private void onPause(long pauseNanos) {

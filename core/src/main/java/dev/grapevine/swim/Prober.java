@@ -40,7 +40,7 @@ final class Prober {
         CHECK_CLAIM,
         /** The member has failed and may be back. Only an ack matters. */
         RECONNECT,
-        /** Like {@link #RECONNECT}, for one of many members that another node's table lists as alive. */
+        /** Like {@link #RECONNECT}, for one of many members that another node's table lists as alive, or that are told of a leave. */
         BULK_RECONNECT,
         /** Another process claims the member's name. An ack keeps that process out. */
         NAME_CONFLICT
