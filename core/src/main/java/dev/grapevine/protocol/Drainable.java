@@ -3,6 +3,7 @@ package dev.grapevine.protocol;
 import dev.grapevine.core.Address;
 import java.util.List;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /** A protocol that acknowledges writes before other members have them, so a leaving node must hand them over. */
 public interface Drainable {
@@ -28,4 +29,9 @@ public interface Drainable {
 
     /** Describes a part of one of the {@link #rangesToDrain} for people. */
     String describe(SequenceRange range);
+
+    /** Like {@link #describe}, without what belongs in a backing store; null if nothing remains. */
+    default @Nullable String describeUnstored(SequenceRange range) {
+        return describe(range);
+    }
 }

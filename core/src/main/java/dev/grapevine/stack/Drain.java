@@ -49,10 +49,12 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
      * How a drain ended.
      *
      * @param unconfirmed descriptions of the data that no staying member is known to hold
+     * @param unstored likewise, without the data that belongs in a backing store. Only the caller learns whether it got there
      * @param missing the members that should have taken it, including failed ones
      * @param isLast whether no live member stays
      */
-    public record Result(List<String> unconfirmed, List<String> missing, boolean timedOut, boolean isLast) {}
+    public record Result(
+            List<String> unconfirmed, List<String> unstored, List<String> missing, boolean timedOut, boolean isLast) {}
 
     private record Source(int protocol, long id) {}
 
@@ -277,16 +279,21 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
     private void finish(List<Item> items, ProtocolContext context, List<Effect<DrainMessage>> effects) {
         Invariant.check(deadlineNanos != NEVER, "a drain ends once");
         Set<String> unconfirmed = new LinkedHashSet<>();
+        Set<String> unstored = new LinkedHashSet<>();
         for (Item item : items) {
             SequenceRange range = item.range();
             long upTo = safeUpTo(item);
             Drainable protocol = protocols.get(item.protocol());
-            if (protocol != null && upTo < range.last())
-                unconfirmed.add(protocol.describe(new SequenceRange(range.source(), upTo + 1, range.last())));
+            if (protocol == null || upTo >= range.last()) continue;
+            SequenceRange rest = new SequenceRange(range.source(), upTo + 1, range.last());
+            unconfirmed.add(protocol.describe(rest));
+            if (protocol.describeUnstored(rest) instanceof String description) unstored.add(description);
         }
-        if (hasQueuedWrites()) unconfirmed.add("writes that were still queued");
-        if (lacksSuccessor() && count(Kind.SYNCING) > 0)
-            unconfirmed.add("data that the new members have not fetched yet");
+        for (Set<String> descriptions : List.of(unconfirmed, unstored)) {
+            if (hasQueuedWrites()) descriptions.add("writes that were still queued");
+            if (lacksSuccessor() && count(Kind.SYNCING) > 0)
+                descriptions.add("data that the new members have not fetched yet");
+        }
         List<String> missing = new ArrayList<>();
         if (!unconfirmed.isEmpty()) {
             for (Member member : context.freshSnapshot().members()) {
@@ -299,7 +306,13 @@ public final class Drain implements Protocol<DrainMessage, Drain.Request> {
         missing.sort(null);
         boolean isLast = context.liveMembers() - 1 <= count(Kind.LEAVING);
         effects.add(new Effect.Complete<>(
-                command, new Result(List.copyOf(unconfirmed), missing, context.nowNanos() >= deadlineNanos, isLast)));
+                command,
+                new Result(
+                        List.copyOf(unconfirmed),
+                        List.copyOf(unstored),
+                        missing,
+                        context.nowNanos() >= deadlineNanos,
+                        isLast)));
         peers.clear();
         deadlineNanos = NEVER;
         nextPollNanos = NEVER;

@@ -32,6 +32,7 @@ final class OriginLog {
     long requiredVersion;
     long complete; // every update up to this version is known or was overwritten
     long collected; // highest version whose tombstone was collected here
+    long collectedUnstored; // likewise, of the keys that this process has held and no backing store keeps
     long checkpointed; // highest version that a passed checkpoint has listed
     long checkpointedIn; // the id of a checkpoint that lists that version
     long archived; // highest version with which one lists it as retired

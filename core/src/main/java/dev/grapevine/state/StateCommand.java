@@ -217,6 +217,9 @@ public sealed interface StateCommand extends Command {
         }
     }
 
+    /** Names the namespaces that belong in a backing store, so that a drain can tell them apart. Completes with {@code true}. */
+    record SetStored(List<String> namespaces) implements StateCommand {}
+
     /** Has all live members audit all their values now. Completes with an {@link AuditResult}, also after the timeout. */
     record Verify(long timeoutNanos) implements StateCommand {}
 }

@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * {@link Watches} learn which members have an update. This class wires the parts and routes inputs; none of them knows it.
  */
 public final class StateReplica implements Protocol<StateMessage, StateCommand>, Drainable {
+    private static final String WRITES = "writes to replicated state: ";
 
     private final ReplicaContext context;
     private final StateStore store;
@@ -279,6 +281,10 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
             case StateCommand.AwaitReplication wait -> waits.add(id, wait);
             case StateCommand.SetQuota(String collection, long bytes) -> {
                 quotas.set(collection, bytes);
+                complete(id, true);
+            }
+            case StateCommand.SetStored(List<String> namespaces) -> {
+                store.storedNamespaces = Set.copyOf(namespaces);
                 complete(id, true);
             }
             case StateCommand.TrackConvergence() -> {
@@ -693,7 +699,15 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand>,
     @Override
     public String describe(SequenceRange range) {
         OriginLog log = store.logs.get(range.source());
-        return "writes to replicated state: " + (log == null ? "" : store.describeKeysAfter(log, range.first() - 1));
+        return WRITES + (log == null ? "" : store.describeKeysAfter(log, range.first() - 1));
+    }
+
+    @Override
+    public @Nullable String describeUnstored(SequenceRange range) {
+        OriginLog log = store.logs.get(range.source());
+        if (log == null || store.storedNamespaces.isEmpty()) return describe(range);
+        String keys = store.describeUnstoredKeysAfter(log, range.first() - 1);
+        return keys == null ? null : WRITES + keys;
     }
 
     @Override

@@ -60,6 +60,7 @@ public final class StateStore {
     private final int maxUnindexed; // so many entries can be indexed within one pass of the event loop
     private final Entry.Seen completed = this::isCompleted;
     private boolean hasIds;
+    Set<String> storedNamespaces = Set.of(); // those that belong in a backing store; never iterated
 
     /** Notified of each change to a key's entry. */
     @FunctionalInterface
@@ -193,13 +194,34 @@ public final class StateStore {
 
     /** Names the first few keys that an origin wrote after version {@code from}, and counts the rest. */
     String describeKeysAfter(OriginLog log, long from) {
-        List<String> shown = keysAfter(log, from, MAX_DESCRIBED_KEYS).stream()
+        List<StateKey> shown = keysAfter(log, from, MAX_DESCRIBED_KEYS).stream()
                 .filter(key -> !Checkpoint.isKey(key))
+                .toList();
+        return describe(shown, log.countAfter(from, Integer.MAX_VALUE));
+    }
+
+    /** Like {@link #describeKeysAfter}, without the keys that belong in a backing store; null if there were no others. */
+    @Nullable
+    String describeUnstoredKeysAfter(OriginLog log, long from) {
+        List<StateKey> shown = new ArrayList<>();
+        int count = 0;
+        for (VersionIndex.Cursor slot = log.slotsAfter(from); slot.next(); ) {
+            StateKey key = visible.table.key(slot.rowId());
+            if (isUnstored(key) && count++ < MAX_DESCRIBED_KEYS) shown.add(key);
+        }
+        return count == 0 && log.collectedUnstored <= from ? null : describe(shown, count);
+    }
+
+    private boolean isUnstored(StateKey key) {
+        return !Checkpoint.isKey(key) && !storedNamespaces.contains(key.namespace());
+    }
+
+    private static String describe(List<StateKey> shown, int count) {
+        if (shown.isEmpty()) return "deleted or overwritten keys";
+        List<String> names = shown.stream()
                 .map(key -> key.namespace().substring(1) + "/" + key.name()) // without the type prefix
                 .toList();
-        if (shown.isEmpty()) return "deleted or overwritten keys";
-        int more = log.countAfter(from, Integer.MAX_VALUE) - shown.size();
-        return String.join(", ", shown) + (more > 0 ? " and " + more + " more" : "");
+        return String.join(", ", names) + (count > names.size() ? " and " + (count - names.size()) + " more" : "");
     }
 
     boolean isCompleted(Origin origin, long version) {
@@ -540,6 +562,7 @@ public final class StateStore {
             if (log == null) continue;
             log.move(rowId, vector.version(i), after.context().get(log.origin));
             log.collected = Math.max(log.collected, vector.version(i));
+            if (isUnstored(key)) log.collectedUnstored = Math.max(log.collectedUnstored, vector.version(i));
             logs.onLogChanged(log);
         }
         collectMerged(rowId, key, before, after);

@@ -97,7 +97,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.helpers.NOPLogger;
@@ -230,9 +229,8 @@ final class LocalNode implements Grapevine {
                         .thenCompose(done -> rings.handOff())
                         .thenRun(published::beforeDrain)
                         .thenRun(replica.writes()::stopAccepting),
-                () -> saveMaps()
-                        .thenApply(unsaved -> Stream.concat(unsaved.stream(), setAside.describe())
-                                .toList()),
+                this::saveMaps,
+                () -> setAside.describe().toList(),
                 config.get(SettingTable.DRAIN_TIMEOUT),
                 () -> store == null ? collectionsOutsideBackingStore() : 0);
 

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.BackingStore;
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.LeaveResult;
 import dev.grapevine.LwwMap;
 import dev.grapevine.NodeHealth;
 import dev.grapevine.NodeHealth.Kind;
@@ -256,6 +257,47 @@ class BackingStoreTest {
                 .hasSize(isSaved ? 0 : 1);
         assertThat(rows).containsKey("own");
         assertThat(rows.containsKey("k")).isEqualTo(isSaved);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStopOfAllReportsNothingThatTheStoreHas(boolean isAtOnce) {
+        for (int node = 0; node < 3; node++) replicate(flags(node).put("overwritten", "by " + node));
+        flags(1).remove("overwritten");
+        cluster.runFor(ofMinutes(3));
+        for (int node = 0; node < 3; node++) cluster.await(flags(node).put("k" + node, "1"));
+
+        if (isAtOnce) for (int node = 0; node < 3; node++) cluster.node(node).leave();
+        for (int node = 0; node < 3; node++)
+            assertThat(cluster.await(cluster.node(node).leave())).isEqualTo(new LeaveResult(List.of(), List.of()));
+        assertThat(rows).containsKeys("k0", "k1", "k2");
+    }
+
+    @Test
+    void aStopOfAllReportsTheKeysThatTheStoreLacks() {
+        storeIsDown();
+        replicate(flags(0).put("k", "1"));
+
+        for (int node = 0; node < 3; node++) cluster.node(node).leave();
+
+        assertThat(cluster.await(cluster.node(0).leave()).unconfirmed()).anyMatch(line -> line.contains("flags/k"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theLastLeaveStillReportsOtherCollections(boolean isDeleted) {
+        cluster.node(1).close();
+        cluster.node(2).close();
+        LwwMap<String> other = cluster.node(0).state().lwwMap("other", Codec.STRING);
+        for (int i = 0; i < 20; i++) flags(0).put("before" + i, "1");
+        cluster.await(other.put("k", "v"));
+        for (int i = 0; i < 20; i++) flags(0).put("after" + i, "1");
+        if (isDeleted) other.remove("k");
+        cluster.runFor(ofMinutes(10)); // until the tombstone is collected
+
+        assertThat(cluster.await(cluster.node(0).leave()).unconfirmed())
+                .containsExactly(
+                        "writes to replicated state: " + (isDeleted ? "deleted or overwritten keys" : "other/k"));
     }
 
     @Test

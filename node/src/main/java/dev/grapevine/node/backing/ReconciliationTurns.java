@@ -15,6 +15,7 @@ import dev.grapevine.wire.Hash;
  * time. So one takes over if it fails or is cut off, and members without the store take no part. Thread-safe.
  */
 final class ReconciliationTurns {
+    static final String NAMESPACE = Namespaces.lwwMap("grapevine/backing-store");
     static final int INTERVAL_SECONDS = 30;
     private static final int MARGIN_SECONDS = 5;
 
@@ -27,7 +28,7 @@ final class ReconciliationTurns {
     /** @param maps names the set of maps */
     ReconciliationTurns(Replica replica, String maps) {
         this.replica = replica;
-        key = StateKey.shared(Namespaces.lwwMap("grapevine/backing-store"), maps);
+        key = StateKey.shared(NAMESPACE, maps);
         waitSeconds = INTERVAL_SECONDS
                 + MARGIN_SECONDS
                 + Math.floorMod(Hash.of(replica.owner()), INTERVAL_SECONDS - MARGIN_SECONDS);

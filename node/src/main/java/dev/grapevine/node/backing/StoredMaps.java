@@ -15,6 +15,7 @@ import dev.grapevine.node.tasks.BlockingCalls;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.Sibling;
+import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.wire.Hash;
 import java.time.Duration;
@@ -97,6 +98,9 @@ public final class StoredMaps implements NodeHealth.Check {
     }
 
     public void start() {
+        Set<String> stored = new TreeSet<>(namespaces);
+        stored.add(ReconciliationTurns.NAMESPACE); // its loss is none, since the next reconciliation writes it again
+        driver.post(new StateCommand.SetStored(List.copyOf(stored)));
         peers.answer(this::isLoaded);
     }
 

@@ -32,6 +32,7 @@ public final class GracefulLeave {
     private final ListenerRegistry listeners;
     private final Supplier<CompletableFuture<Void>> handOff;
     private final Supplier<CompletableFuture<List<String>>> save;
+    private final Supplier<List<String>> setAside;
     private final long drainTimeoutNanos;
     private final IntSupplier collectionsOnlyInMemory;
     private @Nullable CompletableFuture<LeaveResult> drained; // guarded by this
@@ -39,7 +40,8 @@ public final class GracefulLeave {
 
     /**
      * @param handOff hands off ring keys, and then passes buffered writes to the machine; idempotent
-     * @param save passes the drained writes to the backing store, and returns what that has not confirmed, and what is set aside
+     * @param save passes the drained writes to the backing store, and returns what that has not confirmed
+     * @param setAside describes the values that are set aside
      */
     public GracefulLeave(
             String name,
@@ -47,6 +49,7 @@ public final class GracefulLeave {
             ListenerRegistry listeners,
             Supplier<CompletableFuture<Void>> handOff,
             Supplier<CompletableFuture<List<String>>> save,
+            Supplier<List<String>> setAside,
             Duration drainTimeout,
             IntSupplier collectionsOnlyInMemory) {
         this.name = name;
@@ -54,6 +57,7 @@ public final class GracefulLeave {
         this.listeners = listeners;
         this.handOff = handOff;
         this.save = save;
+        this.setAside = setAside;
         this.collectionsOnlyInMemory = collectionsOnlyInMemory;
         this.drainTimeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(drainTimeout), Long.MAX_VALUE / 4);
     }
@@ -94,10 +98,14 @@ public final class GracefulLeave {
     }
 
     private LeaveResult report(Drain.Result drain, List<String> unsaved) {
-        List<String> unconfirmed = new ArrayList<>(drain.unconfirmed());
-        unconfirmed.addAll(unsaved);
-        LeaveResult result = new LeaveResult(unconfirmed, drain.missing());
-        for (String writes : unsaved) LOG.warn("{} leaves, and could not pass on {}", name, writes);
+        // What the backing store has confirmed needs no node that stays.
+        List<String> undrained = unsaved.isEmpty() ? drain.unstored() : drain.unconfirmed();
+        List<String> stranded = new ArrayList<>(unsaved);
+        stranded.addAll(setAside.get());
+        List<String> unconfirmed = new ArrayList<>(undrained);
+        unconfirmed.addAll(stranded);
+        LeaveResult result = new LeaveResult(unconfirmed, undrained.isEmpty() ? List.of() : drain.missing());
+        for (String writes : stranded) LOG.warn("{} leaves, and could not pass on {}", name, writes);
         int collections = drain.isLast() ? collectionsOnlyInMemory.getAsInt() : 0;
         if (collections > 0)
             LOG.warn(
@@ -106,14 +114,14 @@ public final class GracefulLeave {
                     collections == 1 ? "1 collection" : collections + " collections");
         if (result.isDrained()) return result;
         listeners.publish(result);
-        if (drain.unconfirmed().isEmpty()) return result;
+        if (undrained.isEmpty()) return result;
         boolean isExpected = drain.missing().isEmpty() && (collections > 0 || !drain.timedOut());
         Level expected = drain.isLast() ? Level.DEBUG : Level.INFO; // when all stop, nobody can confirm anything
         LOG.atLevel(isExpected ? expected : Level.WARN)
                 .log(
                         "{} leaves with data that no staying member has confirmed: {}{}",
                         name,
-                        abbreviate(drain.unconfirmed(), "; ").replaceAll("\\p{Cc}", "?"),
+                        abbreviate(undrained, "; ").replaceAll("\\p{Cc}", "?"),
                         drain.missing().isEmpty() ? "" : "; missing: " + abbreviate(drain.missing(), ", "));
         return result;
     }
