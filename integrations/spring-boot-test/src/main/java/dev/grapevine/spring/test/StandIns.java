@@ -52,6 +52,8 @@ final class StandIns {
                 && ClassUtils.isPresent(
                         "org.springframework.cache.caffeine.CaffeineCacheManager", context.getClassLoader()))
             beans.addBeanPostProcessor(new CaffeineTime(site.cluster));
+        // As a bean, it comes after the post-processor that makes the proxies for @Async.
+        registry.registerBeanDefinition("grapevineCaughtErrors", definition(CaughtErrors.class, CaughtErrors::new));
         for (Class<?> type : site.sharedTypes()) {
             RootBeanDefinition shared = definition(type, () -> site.shared(type));
             shared.setPrimary(true);

@@ -59,7 +59,7 @@ final class VirtualPool extends ScheduledThreadPoolExecutor {
         if (active >= getCorePoolSize() || due.isEmpty()) return;
         active++;
         try {
-            due.remove().run();
+            CaughtErrors.rethrowAfter(due.remove());
         } finally {
             active--;
             if (!due.isEmpty()) process.after(Duration.ZERO, this::work);
@@ -68,7 +68,7 @@ final class VirtualPool extends ScheduledThreadPoolExecutor {
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-        return schedule(Executors.callable(task), delay, unit);
+        return schedule(callable(task), delay, unit);
     }
 
     @Override
@@ -78,12 +78,17 @@ final class VirtualPool extends ScheduledThreadPoolExecutor {
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, long first, long period, TimeUnit unit) {
-        return start(new Task<>(Executors.callable(task), last -> last + unit.toNanos(period)), first, unit);
+        return start(new Task<>(callable(task), last -> last + unit.toNanos(period)), first, unit);
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, long first, long delay, TimeUnit unit) {
-        return start(new Task<>(Executors.callable(task), last -> nowNanos() + unit.toNanos(delay)), first, unit);
+        return start(new Task<>(callable(task), last -> nowNanos() + unit.toNanos(delay)), first, unit);
+    }
+
+    private static Callable<Object> callable(Runnable task) {
+        CaughtErrors.watchScheduled(task);
+        return Executors.callable(task);
     }
 
     private <V> Task<V> start(Task<V> task, long delay, TimeUnit unit) {
