@@ -36,7 +36,7 @@ final class VirtualFuture<T> extends AbandonableFuture<T> {
 
     @Override
     public Executor defaultExecutor() {
-        return time.executor();
+        return time.executor(process);
     }
 
     @Override

@@ -295,10 +295,11 @@ final class VirtualTime {
     }
 
     /**
-     * Returns an executor that runs tasks sequentially, at the current virtual time, on behalf of the current process.
+     * Returns an executor that runs tasks sequentially, at the current virtual time, on behalf of the current process. For the
+     * test, it runs them on behalf of the future's owner, since the test also runs a node's code, such as its constructors.
      */
-    Executor executor() {
-        Process process = currentProcess;
+    Executor executor(Process owner) {
+        Process process = currentProcess == null || currentProcess instanceof TestActions ? owner : currentProcess;
         return task -> after(Duration.ZERO, process, "an asynchronous task", task);
     }
 

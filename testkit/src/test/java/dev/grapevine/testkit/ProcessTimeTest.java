@@ -130,6 +130,37 @@ class ProcessTimeTest {
     }
 
     @Test
+    void anAsyncStageEndsWithTheProcessOfItsFuture() {
+        // As in the constructor of a deployed object, the test's thread adds the stages.
+        Grapevine node = cluster.node(0);
+        node.newFuture().completeOnTimeout("", 2, TimeUnit.SECONDS).thenRunAsync(() -> ran.add("late"));
+        node.newFuture().completeOnTimeout("", 0, TimeUnit.SECONDS).thenRunAsync(() -> {
+            ran.add("begun");
+            cluster.runFor(ofSeconds(2));
+            ran.add("woken");
+        });
+        cluster.runFor(ofSeconds(1));
+        node.setTags(Map.of()).whenCompleteAsync((result, error) -> ran.add("failed by the crash"));
+        cluster.restart(0);
+        cluster.runFor(ofSeconds(5));
+        assertThat(ran).containsExactly("begun");
+    }
+
+    @Test
+    void anAsyncStageWaitsForTheEndOfAPause() {
+        CompletableFuture<String> signal = cluster.node(0).newFuture();
+        signal.thenAcceptAsync(ran::add);
+        cluster.pause(0);
+        signal.complete("stage");
+        cluster.runFor(ofSeconds(1));
+        assertThat(ran).isEmpty();
+
+        cluster.resume(0);
+        cluster.runFor(ofMillis(1));
+        assertThat(ran).containsExactly("stage");
+    }
+
+    @Test
     void aCallbackMayWaitForDays() {
         CompletableFuture<String> signal = new CompletableFuture<>();
         cluster.after(0, Duration.ZERO, () -> ran.add(cluster.await(signal)));
