@@ -48,9 +48,9 @@ final class SlotOwnership {
     /** Applies the role and slots in a member's message header. */
     void onHeader(ClusterNode sender, Header header) {
         if (isOvertaken(sender, header)) return;
-        sender.hasSentRole = true;
         if (header.master().isEmpty()) onMasterClaim(sender, header.slots(), header.configEpoch());
         else onReplicaHeader(sender, header);
+        sender.hasSentRole = true;
         ClusterNode owner = sender.isMaster() ? sender : sender.master;
         if (owner == null || owner.slots.equals(header.slots())) sender.staleSlots = 0;
         else correctStaleClaim(sender, header);
@@ -115,7 +115,9 @@ final class SlotOwnership {
             claim(master, header.slots(), header.configEpoch());
         }
         if (master == sender.master) return;
-        boolean changed = wasMaster || sender.master != null;
+        // Gossip may be stale, so only the node's own word or the promotion of its replica shows that it was a master.
+        boolean changed =
+                sender.master != null || wasMaster && (sender.hasSentRole || master.formerMaster.equals(sender.id));
         context.cluster.setReplicaOf(sender, master);
         if (changed)
             context.events.record(

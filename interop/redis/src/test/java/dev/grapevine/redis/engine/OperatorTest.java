@@ -169,6 +169,36 @@ class OperatorTest {
                 .containsExactly("127.0.0.1:7002 is now a replica of 127.0.0.1:7001");
     }
 
+    /** The observer has started just after a failover, of which the first node that it hears from does not know yet. */
+    @Test
+    void aRoleThatCorrectsStaleGossipIsNoChange() {
+        String demoted = "c".repeat(40);
+        String promoted = "d".repeat(40);
+        entries = List.of(entry(demoted, 7003, Flags.MASTER), entry(promoted, 7004, Flags.REPLICA));
+        receive(-1, A, 7001, GossipType.PING, observer.context().cluster.find(A).slots, 1, 0);
+        entries = List.of();
+
+        BitSet slots = new BitSet();
+        slots.set(100, Slots.COUNT);
+        master = promoted;
+        handle(new Input.StreamAccepted(-3, Address.loopback(40_003)));
+        receive(-3, demoted, 7003, GossipType.PING, slots, 2, 0);
+        assertThat(observer.context().cluster.find(demoted).master.id).isEqualTo(promoted);
+        assertThat(observer.context().cluster.find(promoted).slots).isEqualTo(slots);
+        assertThat(events).extracting(ClusterEvent::kind).doesNotContain(Kind.MASTER_CHANGED, Kind.PROMOTED);
+    }
+
+    @Test
+    void aMasterThatWasSilentDuringItsFailoverIsReportedWhenItReturnsAsAReplica() {
+        BitSet slots = (BitSet) observer.context().cluster.find(A).slots.clone();
+        receive(-2, B, 7002, GossipType.PING, slots, 2, 0);
+        master = B;
+        receive(-1, A, 7001, GossipType.PING, slots, 2, 0);
+        assertThat(events(Kind.MASTER_CHANGED))
+                .extracting(ClusterEvent::message)
+                .containsExactly("127.0.0.1:7001 is now a replica of 127.0.0.1:7002");
+    }
+
     private static Message.Entry entry(String id, int port, int flags) {
         return new Message.Entry(id, 0, 0, "127.0.0.1", port, port + 10_000, flags, 0);
     }
