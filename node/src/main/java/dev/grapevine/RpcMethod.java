@@ -74,6 +74,8 @@ public interface RpcMethod<Q, R> {
      * fails with {@code NOT_OWNER}, {@code NO_HANDLER} or {@code BUSY} only if no attempt can have been handled. The sender
      * need not have opened the ring.
      *
+     * <p>Cancelling the returned future ends the retries. An attempt that has already started may still be handled.
+     *
      * @param key 1 to 1024 bytes of UTF-8; available to the handler as {@link Request#key}
      * @param request up to 16 MiB when encoded; a larger one is rejected as {@code TOO_LARGE}
      * @param timeout for all attempts together, up to an hour

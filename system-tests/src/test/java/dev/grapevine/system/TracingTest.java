@@ -207,6 +207,16 @@ class TracingTest {
     }
 
     @Test
+    void cancellingARequestToAnOwnerEndsItsRetriesAndItsSpan() {
+        price(0).requestOwner("apple", "", ofSeconds(60)).cancel(false);
+        price(1).onRequest(request -> request.respond(""));
+        cluster.node(1).ring("price");
+        cluster.runFor(ofSeconds(10));
+
+        assertThat(paths()).containsExactly("price!");
+    }
+
+    @Test
     void everyWayToFailEndsTheSpansWithAnError() {
         price(1).onRequest(request -> {
             if (request.value().equals("throw")) throw new IllegalStateException();

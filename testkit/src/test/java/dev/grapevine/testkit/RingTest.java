@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -269,6 +270,26 @@ class RingTest {
                         RpcException.class,
                         error -> assertThat(error.reason()).isEqualTo(RpcException.Reason.MEMBER_GONE));
         assertThat(handled[0]).isEqualTo(1);
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aRequestIsNotRetriedOnceItsCallerHasGivenUp(SimulatedCluster cluster) {
+        var jobs = cluster.node(0).rpc().method("jobs", Codec.STRING, Codec.STRING);
+        jobs.requestOwner("a", "awaited");
+        jobs.requestOwner("b", "timed out").orTimeout(100, TimeUnit.MILLISECONDS);
+        var cancelled = jobs.requestOwner("c", "cancelled");
+        cluster.runFor(Duration.ofMillis(500)); // the ring has no owner yet
+        assertThat(cancelled.cancel(false)).isTrue();
+
+        List<String> handled = new ArrayList<>();
+        cluster.node(1).rpc().method("jobs", Codec.STRING, Codec.STRING).onRequest(request -> {
+            handled.add(request.value());
+            request.respond("");
+        });
+        cluster.node(1).ring("jobs");
+        cluster.runFor(Duration.ofSeconds(10));
+
+        assertThat(handled).containsExactly("awaited");
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)

@@ -19,6 +19,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +93,10 @@ record LocalRpcMethod<Q, R>(
         Arguments.ringKey(key);
         long nanos = Waits.toNanos(timeout);
         RpcProtocol.checkTimeout(nanos);
-        return send(
+        // Cancelling a stage does not reach those that it depends on, so the retries look at the caller's own future.
+        AtomicReference<@Nullable Future<?>> returned = new AtomicReference<>();
+        BooleanSupplier isAbandoned = () -> returned.get() instanceof Future<?> future && future.isDone();
+        CompletableFuture<Response<R>> response = send(
                 null,
                 requests.encode(key, request),
                 headers,
@@ -98,8 +104,12 @@ record LocalRpcMethod<Q, R>(
                         .time(
                                 Metric.RPC_CLIENT_REQUESTS,
                                 () -> decode(
-                                        key, ownerRequests.send(name, key, payload.clone(), encodedHeaders, nanos)),
+                                        key,
+                                        ownerRequests.send(
+                                                name, key, payload.clone(), encodedHeaders, nanos, isAbandoned)),
                                 name));
+        returned.set(response);
+        return response;
     }
 
     @Override

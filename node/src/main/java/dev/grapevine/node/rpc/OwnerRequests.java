@@ -18,9 +18,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,9 +56,10 @@ final class OwnerRequests {
         this.members = members;
     }
 
+    /** @param isAbandoned whether the caller has given up; asked before each retry */
     CompletableFuture<Response<byte[]>> send(
-            String ring, String key, byte[] payload, byte[] headers, long timeoutNanos) {
-        return new Attempts(ring, key, payload, headers, driver.nowNanos() + timeoutNanos).next();
+            String ring, String key, byte[] payload, byte[] headers, long timeoutNanos, BooleanSupplier isAbandoned) {
+        return new Attempts(ring, key, payload, headers, driver.nowNanos() + timeoutNanos, isAbandoned).next();
     }
 
     private OwnerTable listedOwners(String ring) {
@@ -77,20 +80,29 @@ final class OwnerRequests {
         private final byte[] payload;
         private final byte[] headers;
         private final long deadlineNanos;
+        private final BooleanSupplier isAbandoned;
         private final int depth = RequestDepth.onSend(); // retries run on other threads
         private final long startNanos = driver.nowNanos();
         private int rejections;
         private @Nullable RpcException uncertain; // the last error after which the request may have been handled
 
-        Attempts(String ring, String key, byte[] payload, byte[] headers, long deadlineNanos) {
+        Attempts(
+                String ring,
+                String key,
+                byte[] payload,
+                byte[] headers,
+                long deadlineNanos,
+                BooleanSupplier isAbandoned) {
             this.ring = ring;
             this.key = key;
             this.payload = payload;
             this.headers = headers;
             this.deadlineNanos = deadlineNanos;
+            this.isAbandoned = isAbandoned;
         }
 
         CompletableFuture<Response<byte[]>> next() {
+            if (isAbandoned.getAsBoolean()) return driver.failed(new CancellationException("the caller has given up"));
             try {
                 return attempt();
             } catch (RejectedException e) { // reading the member list needs room in the command queue
