@@ -156,7 +156,7 @@ public final class EntryDecoder {
 
     private static InputResult result(ByteBuffer from) {
         long count = Wire.varint(from, Integer.MAX_VALUE);
-        String thrown = count == 1 ? Wire.string(from, ValueWriter.MAX_NAME) : null;
+        String thrown = count % 2 == 1 ? Wire.string(from, ValueWriter.MAX_NAME) : null;
         Wire.require(from, count / 2 * 8);
         long[] effects = new long[(int) (count / 2)];
         for (int i = 0; i < effects.length; i++) effects[i] = from.getLong();

@@ -9,6 +9,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -124,16 +125,13 @@ public final class EntryEncoder {
      * @param thrown the exception that the machine threw; null if there was none
      */
     public ByteBuffer result(Effects effects, long nextDeadlineNanos, @Nullable Throwable thrown) {
-        if (thrown == null) {
-            int count = effects.list().size();
-            out.varint(count * 2L);
-            for (int i = 0; i < count; i++) out.i64(hash.of(effects.list().get(i)));
-        } else {
-            out.varint(1);
-            out.string(thrown.getClass().getName(), 0, ValueWriter.MAX_NAME);
-        }
+        // The driver performs the effects in spite of an exception, but not after a violated invariant.
+        List<Effect> performed = thrown instanceof AssertionError ? List.of() : effects.list();
+        out.varint(performed.size() * 2L + (thrown == null ? 0 : 1));
+        if (thrown != null) out.string(thrown.getClass().getName(), 0, ValueWriter.MAX_NAME);
+        for (int i = 0; i < performed.size(); i++) out.i64(hash.of(performed.get(i)));
         out.signed(nextDeadlineNanos);
-        if (thrown == null) for (Effect effect : effects.list()) writeMembershipEvent(effect);
+        for (Effect effect : performed) writeMembershipEvent(effect);
         return framed();
     }
 

@@ -221,6 +221,25 @@ class EntryCodecTest {
     }
 
     @Test
+    void anInputThatThrewKeepsItsEventsUnlessItViolatedAnInvariant() {
+        var rejoined = new MembershipEvent.Rejoined(V4, 9);
+        Effects effects = new Effects();
+        effects.add(new Effect.Publish(rejoined));
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
+        EntryEncoder encoder = new EntryEncoder();
+        for (Throwable thrown : List.of(new IllegalStateException(), new AssertionError())) {
+            encoder.input(new Input.Tick(), 0);
+            write(encoder.result(effects, 0, thrown), bytes);
+        }
+        EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(bytes.toByteArray()), "it", KeyFinder.NONE);
+        decoder.next();
+        assertThat(decoder.membershipEvents()).containsExactly(rejoined);
+        decoder.next();
+        assertThat(decoder.membershipEvents()).isEmpty();
+    }
+
+    @Test
     void writingAnInputDoesNotMoveItsBuffer() {
         ByteBuffer packet = ByteBuffer.wrap(new byte[] {9, 1, 2, 9}).position(1).limit(3);
         EntryEncoder encoder = new EntryEncoder();

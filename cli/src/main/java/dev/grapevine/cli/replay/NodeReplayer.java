@@ -92,6 +92,7 @@ final class NodeReplayer {
                 onEvent(event, replay.inputs() - 1, replay.nowNanos(), machine.membership()::why);
             else list("-> " + Replay.describe(effect));
         }
+        if (replay.thrown() != null) list(" ! threw " + replay.thrown());
     }
 
     /** Counts and lists an event, and sets the breakpoint if it is the first that matches. */

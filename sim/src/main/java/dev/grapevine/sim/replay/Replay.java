@@ -13,6 +13,7 @@ import dev.grapevine.recording.Unrecordable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,7 @@ public final class Replay {
     private @Nullable String incompleteReason;
     private RecordingEntry.@Nullable Handled next;
     private RecordingEntry.@Nullable Handled last;
+    private @Nullable Throwable thrown;
     private long inputs;
 
     /**
@@ -98,6 +100,7 @@ public final class Replay {
      */
     public @Nullable Input step() throws IOException {
         effects.clear();
+        thrown = null;
         RecordingEntry.Handled current = next;
         if (current == null || state != State.RUNNING) return null;
         if (current.input() instanceof Input.CommandReceived(long id, Command command)
@@ -106,15 +109,14 @@ public final class Replay {
             return null;
         }
         last = current;
-        Throwable thrown = null;
         try {
             machine.handle(current.input(), current.nowNanos(), effects);
         } catch (RuntimeException | AssertionError exception) {
             thrown = exception;
         }
         rewind(current.input());
-        compare(current, thrown);
         if (thrown instanceof AssertionError) effects.clear(); // as the driver did
+        compare(current);
         if (state == State.RUNNING && thrown instanceof AssertionError violation)
             stop("input " + inputs + " violates an invariant, as it did when it was recorded: "
                     + violation.getMessage());
@@ -132,6 +134,11 @@ public final class Replay {
     /** Returns the machine's effects at the last {@link #step}. Buffers are valid until the next one. */
     public List<Effect> effects() {
         return effects.list();
+    }
+
+    /** Returns what the machine threw at the last {@link #step}, or null. */
+    public @Nullable Throwable thrown() {
+        return thrown;
     }
 
     private void advance() throws IOException {
@@ -156,9 +163,9 @@ public final class Replay {
         }
     }
 
-    private void compare(RecordingEntry.Handled current, @Nullable Throwable thrown) {
+    private void compare(RecordingEntry.Handled current) {
         InputResult recorded = current.result();
-        String detail = findMismatch(recorded, thrown);
+        String detail = findMismatch(recorded);
         if (detail == null && recorded.nextDeadlineNanos() != machine.nextDeadlineNanos())
             detail = "the next deadline is " + seconds(machine.nextDeadlineNanos()) + ", recorded: "
                     + seconds(recorded.nextDeadlineNanos());
@@ -168,10 +175,9 @@ public final class Replay {
                 new Divergence(inputs, current.nowNanos(), recording.location(), describe(current.input()), detail);
     }
 
-    private @Nullable String findMismatch(InputResult recorded, @Nullable Throwable thrown) {
-        if (thrown != null || recorded.thrown() != null) {
-            String thrownType = thrown == null ? null : thrown.getClass().getName();
-            if (thrownType != null && thrownType.equals(recorded.thrown())) return null;
+    private @Nullable String findMismatch(InputResult recorded) {
+        String thrownType = thrown == null ? null : thrown.getClass().getName();
+        if (!Objects.equals(thrownType, recorded.thrown())) {
             return (thrownType == null ? "it threw nothing" : "it threw " + thrown) + ", recorded: "
                     + (recorded.thrown() == null ? "nothing thrown" : recorded.thrown());
         }

@@ -42,6 +42,7 @@ class ReplayTest {
         public void handle(Input input, long nowNanos, Effects effects) {
             if (!(input instanceof Input.CommandReceived(long id, Command command))) return;
             if (!(command instanceof Add(long number))) throw new IllegalStateException("a " + command);
+            if (number < 0 || number == 13) effects.add(new Effect.Complete(id, number * step));
             if (number < 0) throw new IllegalArgumentException("negative");
             Invariant.check(number != 13, "no number is unlucky");
             sum += number * step;
@@ -111,6 +112,18 @@ class ReplayTest {
         assertThat(replay.state()).isEqualTo(Replay.State.SAME);
         assertThat(replay.inputs()).isEqualTo(3);
         assertThat(replay.nowNanos()).isEqualTo(20);
+    }
+
+    /** The driver performs them, so a replay that says that every effect matches must have compared them. */
+    @Test
+    void theEffectsOfAnInputThatThrewAreComparedToo() throws IOException {
+        header(0, 0);
+        record(new Add(-1));
+        writeSegment(0);
+        assertThat(replay(1).state()).isEqualTo(Replay.State.SAME);
+        Replay changed = replay(2);
+        assertThat(changed.state()).isEqualTo(Replay.State.DIFFERENT);
+        assertThat(changed.divergence().detail()).isEqualTo("effect 1 of 1 differs: complete command 0");
     }
 
     @Test
