@@ -33,7 +33,7 @@ public interface WriteResult {
      * Returns a future that completes when a majority of all known members, including failed ones, has this write. A
      * node with seeds must first contact another member. A failed member stops counting when another member takes its
      * address, or when it is reaped; see {@link Grapevine.Builder#reapFailedAfter} and {@link Grapevine#forceLeave}. After a
-     * restart with a data directory, the node must first meet a majority of its earlier peers.
+     * restart with a data directory, the earlier peers count too, until a majority without them has lasted for a minute.
      *
      * @param timeout after which the future fails with a {@link ClusterTimeoutException}; the write keeps replicating
      */

@@ -62,6 +62,14 @@ public interface ProtocolContext {
         return List.of();
     }
 
+    /**
+     * Returns the names of the peers from before a restart that this node has not heard of since, sorted. It forgets them when
+     * others have taken their places, or a majority without them has lasted. No input announces that.
+     */
+    default List<String> unmetPeers() {
+        return List.of();
+    }
+
     /** Returns whether some seed is neither this node nor a live member, and the cold start timeout has not passed. */
     default boolean isAwaitingSeeds() {
         return isJoining();

@@ -693,6 +693,11 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
+        public List<String> unmetPeers() {
+            return storedPeers.unmet();
+        }
+
+        @Override
         public boolean isAwaitingSeeds() {
             return membership.isAwaitingSeeds(nowNanos);
         }

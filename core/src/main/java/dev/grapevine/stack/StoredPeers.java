@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The peers that a node keeps in its data directory. After a restart it joins through them, and their number tells it
@@ -24,6 +25,7 @@ final class StoredPeers {
 
     private final Membership membership;
     private final int maxPeers;
+    private final Set<String> unmet; // stored before the start, and never in the member list at an update
     private List<KnownPeer> peers;
     private long version; // of the member list at the last update
     private int fewestNames; // that it has had since it became shorter than the stored list
@@ -32,12 +34,19 @@ final class StoredPeers {
 
     StoredPeers(NodeSettings settings, Membership membership) {
         peers = settings.knownPeers();
+        unmet = new TreeSet<>(names(peers));
         maxPeers = settings.protocols().persistState() ? Integer.MAX_VALUE : MAX_PEERS_WITHOUT_STATE;
         this.membership = membership;
     }
 
     List<KnownPeer> list() {
         return peers;
+    }
+
+    /** Returns the names of the peers that are still stored although this process has never heard of them, sorted. */
+    List<String> unmet() {
+        if (unmet.isEmpty()) return List.of();
+        return unmet.stream().filter(name -> membership.member(name) == null).toList();
     }
 
     long nextDeadlineNanos() {
@@ -54,6 +63,7 @@ final class StoredPeers {
     /** Drops a peer that an operator has forced to leave. */
     void remove(String name) {
         peers = peers.stream().filter(peer -> !peer.name().equals(name)).toList();
+        unmet.remove(name);
     }
 
     /** Takes over the member list if that is due. Returns whether the peers have changed. */
@@ -71,6 +81,8 @@ final class StoredPeers {
         }
         if (nowNanos >= shrinkNanos) shrinkNanos = NEVER;
         else next.addAll(0, earlierPeers(missing, listed));
+        if (!unmet.isEmpty()) unmet.retainAll(names(next));
+        unmet.removeIf(name -> membership.member(name) != null);
         if (next.equals(peers)) return false;
         peers = List.copyOf(next);
         return true;

@@ -233,7 +233,7 @@ final class ReplicationWaits {
 
     /** A restart empties the member list. Without the peers from before it, a minority would take itself for the cluster. */
     private int quorum() {
-        return (context.members.all().size() + context.node().awaitedPeers().size()) / 2 + 1;
+        return (context.members.all().size() + context.node().unmetPeers().size()) / 2 + 1;
     }
 
     private TimedOut describe(Wait wait) {
@@ -246,7 +246,7 @@ final class ReplicationWaits {
         String reason = acks.cardinality() + " of the " + required + " required members have the write";
         if (required <= names.size()) return new TimedOut(reason, missing);
         missing.addAll(context.members.unreachable());
-        if (wait.goal.members == 0) missing.addAll(context.node().awaitedPeers());
+        if (wait.goal.members == 0) missing.addAll(context.node().unmetPeers());
         if (missing.isEmpty()) // those that it counted on are gone
         for (String name : Objects.requireNonNull(queues.get(wait.goal)).members)
                 if (context.members.get(name) == null) missing.add(name);

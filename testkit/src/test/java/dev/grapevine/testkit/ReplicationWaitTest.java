@@ -56,6 +56,24 @@ class ReplicationWaitTest {
                 .isGreaterThanOrEqualTo(3);
     }
 
+    /** When a partition heals, a node may meet the third of five well before it hears of the other two. */
+    @GrapevineTest(nodes = 5, seeds = 1)
+    void aRestartedNodeThatHasJustMetAMajorityStillCountsTheOthers(SimulatedCluster cluster) {
+        cluster.simulateDisks();
+        cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(Path.of("node-" + i)));
+        cluster.runFor(Duration.ofSeconds(15));
+        for (int i = 0; i < 5; i++) cluster.crash(i);
+        for (int i = 0; i < 3; i++) cluster.start(i);
+        cluster.runUntil(() -> cluster.node(0).liveMembers() == 3, Duration.ofSeconds(10));
+        cluster.crash(2);
+
+        WriteResult write = write(cluster);
+        assertTimesOut(write.replicatedToQuorum(Duration.ofSeconds(30)), "node-2", "node-3", "node-4");
+        // By then the three count as the cluster.
+        assertThat(write.replicatedToQuorum(Duration.ofMinutes(1)).join().count())
+                .isEqualTo(2);
+    }
+
     /** A StatefulSet starts its next pod only when the last one is ready, and that may write first. */
     @GrapevineTest(nodes = 3, seeds = 1)
     void theFirstNodeToRestartCanWaitForAllButNotForAQuorum(SimulatedCluster cluster) {
