@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Waits until this node has all the replicated state that a majority of the members had when it was asked to. That is the read
@@ -133,8 +134,10 @@ public final class ReadBarrier {
             for (Member peer : silent) if (peer.isLive()) effects.add(new Effect.Send<>(peer.address(), message));
             retryNanos = nowNanos + RETRY_NANOS;
         }
-        TimedOut timedOut =
-                new TimedOut(obstacle, silent.stream().map(Member::name).toList());
+        TimedOut timedOut = new TimedOut(
+                obstacle,
+                Stream.concat(silent.stream().map(Member::name), context.unmetPeers().stream())
+                        .toList());
         for (List<Waiter> waiters : List.of(current, next))
             complete(waiters, waiter -> waiter.deadlineNanos <= runningNanos, timedOut, effects);
         nextDeadlineNanos = current.isEmpty() && next.isEmpty()
@@ -173,13 +176,15 @@ public final class ReadBarrier {
     }
 
     /** Returns what the round still waits for; empty if nothing. */
-    private String obstacle(int members, List<Member> silent, ProtocolContext context) {
+    private String obstacle(int listed, List<Member> silent, ProtocolContext context) {
         missing.removeIf(state::isSettled);
         if (context.hasStartedInMinority()) return describeMinority(context.awaitedPeers());
         boolean awaitsStragglers = runningNanos - startRunningNanos < STRAGGLER_NANOS
                 && silent.stream().anyMatch(Member::isLive);
-        if (2 * silent.size() >= members || awaitsStragglers)
-            return "only " + (members - silent.size()) + " of " + members + " members have responded";
+        int responders = listed - silent.size();
+        int members = listed + context.unmetPeers().size();
+        if (2 * responders <= members || awaitsStragglers)
+            return "only " + responders + " of " + members + " members have responded";
         return missing.isEmpty() ? "" : "this node lacks writes that others have";
     }
 

@@ -131,6 +131,20 @@ class ReadBarrierTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 1)
+    void aRestartedNodeThatHasJustMetAMajorityStillCountsTheOthers(SimulatedCluster cluster) {
+        cluster.simulateDisks();
+        cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(Path.of("node-" + i)));
+        cluster.runFor(Duration.ofSeconds(15));
+        for (int i = 0; i < 5; i++) cluster.crash(i);
+        for (int i = 0; i < 3; i++) cluster.start(i);
+        cluster.runUntil(() -> cluster.node(0).liveMembers() == 3, Duration.ofSeconds(10));
+        cluster.crash(2);
+
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContainingAll("only 2 of 5", "node-3", "node-4");
+        ExtensionHost.of(cluster.node(0)).readBarrier(Duration.ofMinutes(2)).join();
+    }
+
+    @GrapevineTest(nodes = 5, seeds = 1)
     void aMinorityKeepsAndNamesItsMissingPeersHoweverOftenItRestarts(SimulatedCluster cluster, @TempDir Path folder) {
         cluster.settings(i -> Grapevine.builder("node-" + i).dataDirectory(folder.resolve("node-" + i)));
         cluster.seedProvider(self -> List.of("10.0.0.1:7946"));
