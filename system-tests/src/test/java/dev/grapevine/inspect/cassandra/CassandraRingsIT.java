@@ -124,6 +124,13 @@ class CassandraRingsIT {
                                 && item.statuses().isEmpty());
     }
 
+    /** Returns whether a node's own ring has {@code count} nodes, none of which is joining. */
+    private static boolean hasSettledRing(RealCassandra node, int count) throws Exception {
+        String bean = RealCassandra.DB + "StorageService";
+        return ((Map<?, ?>) node.read(bean, "EndpointWithPortToHostId")).size() == count
+                && ((List<?>) node.read(bean, "JoiningNodesWithPort")).isEmpty();
+    }
+
     private static long countSchemas(ClusterSnapshot snapshot) {
         return snapshot.endpoints().stream().map(Endpoint::schema).distinct().count();
     }
@@ -152,6 +159,9 @@ class CassandraRingsIT {
             assertThat(changed(second, "STATUS", "BOOT") || changed(second, "STATUS", "NORMAL"))
                     .isTrue();
 
+            // The observer can learn the status from the third node itself, a gossip round before the first does, which
+            // rejects a new replication factor until then.
+            within(Duration.ofMinutes(5)).until(() -> hasSettledRing(first, 3));
             String before = observer.snapshot().endpoints().getFirst().schema();
             first.cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}");
             first.cql("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
