@@ -52,10 +52,21 @@ final class Quorums {
                 && participants.stream().allMatch(instance -> instance.pod().hasArbiter());
     }
 
-    private static int voters(History history, double at) {
+    /** Returns the size of a ring: the highest that a participant expects, or with an arbiter their number. */
+    private static int size(History history, double at) {
         List<Instance> participants = participants(history, at);
-        int expected = participants.stream().mapToInt(Quorums::expected).max().orElse(1);
-        return Math.min(history.setup().limit(Limit.VOTERS), hasArbiter(history, at) ? participants.size() : expected);
+        return hasArbiter(history, at)
+                ? participants.size()
+                : participants.stream().mapToInt(Quorums::expected).max().orElse(1);
+    }
+
+    private static int voters(History history, double at) {
+        return Math.min(history.setup().limit(Limit.VOTERS), size(history, at));
+    }
+
+    /** Returns whether enough participants run to start a ring. That takes a majority of its size, even if fewer vote. */
+    static boolean canStart(History history, double at) {
+        return 2 * participants(history, at).size() > size(history, at);
     }
 
     /** Returns how many participants a ring needs to go on. */
@@ -229,7 +240,7 @@ final class Quorums {
     /** Returns whether a ring without an arbiter may have lost half of its voters for good since it last ran undisturbed, or began. */
     static boolean mayHaveLostMajority(History history, double since, double at) {
         if (hasArbiter(history, at)) return false;
-        if (tolerated(history, at) < 0) return true;
+        if (tolerated(history, at) < 0 || !canStart(history, at) && hasLostQuorum(history, since, at)) return true;
         Set<String> lost = participantsBetween(history, since, at)
                 .map(Instance::name)
                 .collect(Collectors.toCollection(HashSet::new));

@@ -250,7 +250,7 @@ final class RingInvariants {
             for (int i = 0; i < times.length; i++) {
                 double at = times[i] + seconds;
                 boolean isLast = i + 1 == times.length || times[i + 1] > at;
-                if (isLast && history.isHealthy(times[i], at) && Quorums.tolerated(history, at) >= 0)
+                if (isLast && history.isHealthy(times[i], at) && Quorums.canStart(history, at))
                     checks.require(
                             Tenure.isHeld(key.tenures, at, owner -> true) || awaitsSeeds(history, checks, key.ring, at),
                             at,

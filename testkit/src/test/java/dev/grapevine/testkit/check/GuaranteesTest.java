@@ -35,6 +35,17 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** Two nodes go on after their size is raised to four, because only three would vote. They are too few to start again. */
+    @ParameterizedTest
+    @CsvSource({"crash", "restart"})
+    void aRingWithFewerVotersThanItsSizeNeedsAMajorityOfItsSizeToStart(String fault) {
+        var report = new Checker()
+                .replay("seed=1799407231561 members=2 rings three-voters voters=3 settle(0,0,0)"
+                        + " change-settings(26.083,0.144,3) settle(0,0,0) " + fault + "(5,1,4)");
+        report.assertPassed();
+        assertThat(report.excuses().get("lost-majority")).isPositive();
+    }
+
     @Test
     void aRingThatHasShrunkToTwoVotersMayStopWhenOneCrashesForGood() {
         new Checker()
