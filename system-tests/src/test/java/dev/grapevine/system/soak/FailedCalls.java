@@ -59,13 +59,13 @@ final class FailedCalls {
 
     /**
      * A service takes no requests before its node is ready, and finishes them before it closes the node. The workloads do neither,
-     * and also wait too briefly for two locks that they hold for long, all on purpose.
+     * and also wait too briefly for the locks that they hold or reserve for long, on purpose. Only {@code lock/quick} is never kept.
      */
     private static boolean counts(Call<?> call, Call.Failure failure) {
         boolean isOwnClose = call.endedAt() >= call.caller().stoppedAt()
                 && List.of("CLOSED", "ABORTED").contains(failure.reason());
         boolean isContention = failure.is(ClusterTimeoutException.class)
-                && call.operation().toString().matches("Acquire\\[lock=lock/[ab],.*");
+                && call.operation().toString().matches("Acquire\\[lock=lock/(?!quick,).*");
         return call.invokedAt() >= call.caller().readyAt() && !isOwnClose && !isContention;
     }
 
