@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /** Injects faults, one at a time, and records them in the {@link Journal}. Each kind occurs once before any repeats. */
 final class Nemesis {
-    private interface Action {
+    interface Action {
         void run() throws Exception;
     }
 
@@ -50,6 +50,11 @@ final class Nemesis {
     void rollingUpgrade(Path checkout) throws Exception {
         for (String name : cluster.names()) cluster.useCheckout(name, checkout);
         rollOut(cluster.names(), false);
+    }
+
+    /** Runs an action that stops the long-lived processes, as a class histogram does for a full garbage collection. */
+    void pauseLongLived(Action action) throws Exception {
+        inject(Cause.PAUSE, SoakCluster.LONG_LIVED, action);
     }
 
     /** Injects the next fault and blocks until it is over. */

@@ -64,7 +64,8 @@ public final class SoakRun {
                 logIdleShare(ALARM, log);
                 checkFromOutside(cluster, log);
                 cluster.complaints("m1").ifPresent(report -> log.violation("health has not recovered:\n" + report));
-                resources.sample(cluster);
+                nemesis.pauseLongLived(() -> resources.sample(cluster));
+                Thread.sleep(Duration.ofSeconds(RECOVERY)); // so that the pause excuses nothing of the next fault
             }
 
             log.print("at the rate %d, the machine was %d %% idle in the whole run"
