@@ -177,6 +177,7 @@ public final class Coordination {
                             machine -> !machine.hasLease() || machine.locks().isIdle(), CANCELLATION_GRACE);
                 })
                 .thenCompose(done -> {
+                    runner.run(machine -> machine.expectNoLease());
                     runner.driver.post(new RingCommand.Drain(runner.ring.name()));
                     return runner.until(machine -> !machine.hasLease() || machine.hasHandedOff(), STEP_TIMEOUT);
                 });

@@ -11,7 +11,8 @@ import java.time.Duration;
  *     time for one is rounded up to whole nanoseconds
  * @param burst how many the bucket holds, at least 1. An empty bucket must fill within ten years
  * @param failsOpen whether others decide if the bucket's owner does not; see {@link RateLimiter}. A request for which no member has memory is then allowed
- * @param timeout how long a request waits for a decision, positive. It should be over two round trips, since the owner gets half of it
+ * @param timeout how long a request waits for a decision, positive. It should be at least eight round trips: an owner that responds
+ *     gets three quarters of it, and may need six while members join or leave. One that is silent gets half of it
  */
 public record RateLimit(long permits, Duration period, long burst, boolean failsOpen, Duration timeout) {
     private static final long MIN_NANOS_PER_PERMIT = 1_000; // so that rounding costs at most 0.1 %

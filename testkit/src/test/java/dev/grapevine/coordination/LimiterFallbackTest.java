@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.RejectedException;
 import dev.grapevine.RingOptions;
+import dev.grapevine.sim.Latency;
+import dev.grapevine.sim.Link;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
@@ -98,6 +100,39 @@ class LimiterFallbackTest {
                 cluster.runFor(ofSeconds(15));
             }
         }
+    }
+
+    /** A JVM that has just started and has little CPU is as slow. The hand-over of its buckets takes over half of the timeout. */
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void noRequestFallsBackInARolloutIfTheTimeoutIsEightRoundTrips(SimulatedCluster cluster) {
+        start(cluster);
+        long oneWayNanos = LIMIT.timeout().toNanos() / 8 / 2;
+        cluster.link(Link.LAN.latency(new Latency.Uniform(oneWayNanos * 9 / 10, oneWayNanos)));
+        RateLimiter limiter = group(cluster, 0).rateLimiter("r", LIMIT);
+        List<CompletableFuture<RateLimiter.Decision>> decisions = new ArrayList<>();
+        cluster.node(0).every(ofMillis(20), () -> decisions.add(limiter.tryAcquire("k" + decisions.size())));
+
+        Groups.rollOut(cluster, 1, 2);
+
+        assertThat(List.copyOf(decisions)).noneMatch(decision -> decision.join().isFallback());
+    }
+
+    /** Its RPC handlers and listeners may still run then. */
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aNodeThatLeavesDoesNotWaitForTheLeaseThatItHasGivenUp(SimulatedCluster cluster) {
+        start(cluster);
+        Coordination group = group(cluster, 0);
+        RateLimiter limiter = group.rateLimiter("r", LIMIT);
+        RateLimiter strict = group.rateLimiter("strict", LIMIT.failClosed());
+        for (int i = 0; i < 2; i++) limiter.tryAcquire("k").join();
+        cluster.node(0).leave();
+        cluster.runFor(ofMillis(100));
+        Duration start = cluster.now();
+
+        assertThat(limiter.tryAcquire("k").join()).matches(decision -> decision.isFallback() && !decision.isAllowed());
+        assertThat(limiter.tryAcquire("new").join().isAllowed()).isTrue();
+        assertThat(strict.tryAcquire("new").join().isAllowed()).isFalse();
+        assertThat(cluster.now().minus(start)).isLessThan(LIMIT.timeout().dividedBy(4));
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)

@@ -63,14 +63,19 @@ public final class BucketClient {
             candidate = next;
         }
 
-        /** Called at the timeout and, unless the limiter fails closed, after a half and three quarters of it. */
+        /**
+         * Called at the timeout and, unless the limiter fails closed, after a half and three quarters of it. An owner that responds
+         * gets all but the last quarter, because a hand-over of buckets takes several round trips.
+         */
         @Override
         public void run() {
             long remainingNanos = timeoutNanos - (group.nowNanos - startNanos);
+            long quarterNanos = Math.ceilDiv(timeoutNanos, 4);
             if (remainingNanos <= 0) giveUp();
             else {
-                group.after(Math.min(remainingNanos, Math.ceilDiv(timeoutNanos, 4)), this);
-                fallBack(timeoutNanos / 4);
+                group.after(Math.min(remainingNanos, quarterNanos), this);
+                if (hasFallenBack || remainingNanos <= quarterNanos || isAway(asked, timeoutNanos / 2))
+                    fallBack(timeoutNanos / 4);
                 // In a partition, the next one may be away too. By the next call it is known who is not.
                 calls.owners()
                         .owners(Charge.slotOf(charge.key()), MAX_CANDIDATES)
@@ -110,7 +115,7 @@ public final class BucketClient {
     public void take(Charge charge, boolean failsOpen, long timeoutNanos, Callback callback) {
         String owner = owner(charge);
         long patienceNanos = failsOpen ? timeoutNanos / 2 : timeoutNanos;
-        boolean isOwnerAway = group.stalledNanos(owner) >= patienceNanos || group.hasBacklog(owner);
+        boolean isOwnerAway = isAway(owner, patienceNanos);
         Pending request = new Pending(charge, failsOpen, timeoutNanos, callback);
         if (isOwnerAway && !failsOpen || group.limits.isReached(Limit.PENDING_CHARGES, pending.size())) {
             request.giveUp();
@@ -120,6 +125,10 @@ public final class BucketClient {
         group.after(patienceNanos, request);
         if (isOwnerAway) request.fallBack(patienceNanos);
         else request.send();
+    }
+
+    private boolean isAway(String owner, long patienceNanos) {
+        return group.stalledNanos(owner) >= patienceNanos || group.hasBacklog(owner);
     }
 
     /** Returns an empty name if there is none. */

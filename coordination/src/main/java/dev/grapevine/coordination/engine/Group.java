@@ -32,6 +32,7 @@ final class Group {
     long nowNanos;
     long epochMillis;
     long leasedNanos; // when this node last had a lease
+    boolean expectsLease = true;
     EpochBarrier barrier;
     boolean isReady = true; // or it leaves jobs and leadership to others
 
@@ -137,6 +138,7 @@ final class Group {
 
     /** Returns for how long requests to this member cannot have been answered. */
     long stalledNanos(String member) {
+        if (!hasLease() && !expectsLease) return Long.MAX_VALUE;
         Channel channel = channels.get(member);
         return Math.max(nowNanos - leasedNanos, channel == null ? 0 : channel.stalledNanos(nowNanos));
     }

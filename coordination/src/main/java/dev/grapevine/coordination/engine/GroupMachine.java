@@ -96,9 +96,9 @@ public final class GroupMachine {
         if (!group.hasLease()) direct.setOwners(owners);
     }
 
-    /** Notes that the ring is not exclusive, so that no request waits for a lease while the clock is still near 0. */
+    /** Notes that the ring is not exclusive or that this node leaves it, so that no request waits for a lease. */
     public void expectNoLease() {
-        group.leasedNanos = Long.MIN_VALUE / 2;
+        group.expectsLease = false;
     }
 
     public JobTable jobs() {
