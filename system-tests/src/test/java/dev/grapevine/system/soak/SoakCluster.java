@@ -249,6 +249,9 @@ final class SoakCluster implements AutoCloseable {
                 JAVA,
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
+                // Otherwise the two options above cause full collections of up to 0.4 s in each new process.
+                "-XX:ReservedCodeCacheSize=240m",
+                "-XX:MetaspaceSize=128m",
                 "-Xmx256m",
                 "-Dgrapevine.rate=" + SoakSetup.RATE,
                 "-Dgrapevine.separationMinutes=" + SoakSetup.MAX_SEPARATION.toMinutes(),
