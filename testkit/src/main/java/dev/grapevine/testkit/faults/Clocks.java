@@ -34,6 +34,11 @@ final class Clocks {
         return jump;
     }
 
+    /** Returns whether a jump of the clock has not been corrected. */
+    boolean isWrong(int machine) {
+        return offsets.getOrDefault(machine, 0L) != 0;
+    }
+
     void setDrift(int machine, long ppb) {
         drifts.put(machine, ppb);
         for (Host host : cluster.simulation().hosts())

@@ -35,7 +35,11 @@ public final class Run {
     /** Longer than departed members and the markers of removed keys are kept. */
     private static final double NIGHT = 23 * 60;
 
-    private static final double MEASUREMENT = 120;
+    private static final double WARM_UP = 120;
+
+    /** Idle traffic is random: if packets are reordered, it varies by a tenth in two minutes, and so by 3 % in this time. */
+    private static final double MEASUREMENT = 20 * 60;
+
     private static final double STEP_INTERVAL = 0.25;
     private static final double SAMPLE_INTERVAL = 0.5;
     private static final double MAX_SAMPLE_INTERVAL = 30; // health reports a failed call for 40 s
@@ -230,7 +234,7 @@ public final class Run {
     private void warmUp() {
         settle();
         Rollouts.roll(new Injection(cluster, plan.setup().random("warm-up"), 60));
-        cluster.sleep(MEASUREMENT);
+        cluster.sleep(WARM_UP);
         isLoaded = false;
         measure(false);
         isLoaded = true;
@@ -253,7 +257,8 @@ public final class Run {
                     isLastNight,
                     heapBytes,
                     (long) ((host.traffic().bytesSent() - bytes) / MEASUREMENT),
-                    defectivePaths));
+                    defectivePaths,
+                    cluster.clocks.isWrong(instance.pod().machine())));
         });
     }
 

@@ -318,6 +318,8 @@ final class LifecycleInvariants {
         // A path whose defect has come to light is relayed or probed from then on.
         if (last.stream().mapToInt(Lifecycle.Idle::defectivePaths).sum()
                 > first.stream().mapToInt(Lifecycle.Idle::defectivePaths).sum()) return;
+        // A node whose clock is ahead takes the next checkpoint to be due, and keeps asking the others for the time.
+        if (last.stream().anyMatch(Lifecycle.Idle::hasWrongClock)) return;
         check.accept("the traffic", Lifecycle.Idle::bytesPerSecond);
     }
 }

@@ -40,6 +40,8 @@ public sealed interface Lifecycle {
      * What it takes after a night without load: the heap of its protocols, and the bytes that it sends per second.
      *
      * @param defectivePaths how many members its health names for faults of the network
+     * @param hasWrongClock whether its wall clock has jumped and was not corrected
      */
-    record Idle(boolean isLastNight, long heapBytes, long bytesPerSecond, int defectivePaths) implements Lifecycle {}
+    record Idle(boolean isLastNight, long heapBytes, long bytesPerSecond, int defectivePaths, boolean hasWrongClock)
+            implements Lifecycle {}
 }

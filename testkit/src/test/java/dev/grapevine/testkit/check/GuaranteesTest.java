@@ -118,6 +118,29 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** A late ack causes a probe over TCP with a TLS handshake, so two minutes can have twice as many as the next two. */
+    @Test
+    @Tag("slow")
+    void randomIdleTrafficIsNoGrowth() {
+        new Checker()
+                .replay(
+                        "seed=1799429309332 members=2 rpc zones shared-machines staggered-start kubernetes arbiter tls reordering quiet-nights settle(0,0,0) crash(0.002,3.285,2) firewall(3.499,0.002,3) settle(0,0,0) restart(3.605,9.682,5) crash(1.139,1.229,6) settle(0,0,0) stop(2.621,8.425,8) settle(0,0,0) stop(2.202,0.028,10) crash(0.22,4.29,11) firewall(0.368,3.911,12)")
+                .assertPassed();
+    }
+
+    /** The clock of one of two nodes stays eight minutes ahead, which costs a constant traffic and no memory. */
+    @Test
+    @Tag("slow")
+    void aClockThatStaysWrongCausesNoGrowth() {
+        List<String> lines = new ArrayList<>();
+        new Checker()
+                .replay(
+                        "seed=1799429298055 members=2 registers kubernetes quiet-nights clock-jump(0,0.004,1)",
+                        line -> lines.add(line.toString()))
+                .assertPassed();
+        assertThat(lines).anyMatch(line -> line.contains("hasWrongClock=true"));
+    }
+
     /** A node returns from a pause that outlasts the cluster's memory, sets its state aside, and is killed before the next sample. */
     @Test
     void whatANodeReportsJustBeforeItIsKilledCounts() {
