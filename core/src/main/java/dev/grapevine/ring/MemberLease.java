@@ -36,6 +36,7 @@ final class MemberLease {
     private long[] roundTripNanos = {}; // by voter: the last one measured
     private long votersChangedNanos;
     private Authority leader = Authority.UNKNOWN;
+    private Authority lastHeld = Authority.UNKNOWN; // the last in which the leader had any time left
     private Deadline until = Deadline.PAST;
 
     /** @param firstRound random, so that a response to an earlier process at this address matches no round */
@@ -59,6 +60,7 @@ final class MemberLease {
         usable = new Deadline[granted.length];
         votersChangedNanos = nowNanos;
         leader = Authority.UNKNOWN;
+        lastHeld = Authority.UNKNOWN;
         heardNanos = new long[granted.length];
         roundTripNanos = new long[granted.length];
         Arrays.fill(roundTripNanos, roundTripBefore);
@@ -102,8 +104,10 @@ final class MemberLease {
         if (index < 0 || sent.equals(Deadline.PAST)) return;
         heardNanos[index] = nowNanos;
         roundTripNanos[index] = nowNanos - sent.nanos();
-        if (index == 0 && renewal.epoch() == configuration.epoch())
+        if (index == 0 && renewal.epoch() == configuration.epoch()) {
             leader = new Authority(sent.nanos(), sent.nanos() + renewal.maxMillis() * 1_000_000L);
+            if (renewal.maxMillis() > 0) lastHeld = leader;
+        }
         if (renewal.epoch() == configuration.epoch())
             refusedNanos[index] = renewal.isGranted() ? NEVER_REFUSED : Math.min(refusedNanos[index], nowNanos);
         if (!renewal.isGranted() || renewal.epoch() < configuration.votersEpoch()) return;
@@ -224,6 +228,11 @@ final class MemberLease {
 
     Authority leaderAuthority() {
         return leader;
+    }
+
+    /** Returns whether the leader, when asked at or after one time, has shown that it may grant leases beyond another. */
+    boolean hasLeaderOutlasted(long askedNanos, long untilNanos) {
+        return lastHeld.askedNanos >= askedNanos && lastHeld.untilNanos > untilNanos;
     }
 
     boolean isReachable(int index, long nowNanos) {

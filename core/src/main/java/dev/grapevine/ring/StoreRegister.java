@@ -251,8 +251,7 @@ final class StoreRegister {
     boolean decides() {
         // A leader that may run for longer than the record allows writes elsewhere, and this store is a copy.
         boolean isCopy = client.record().epoch() == configuration.epoch()
-                && lease.leaderAuthority().askedNanos() >= client.firstSeenNanos()
-                && lease.leaderAuthority().untilNanos() > expiryNanos();
+                && lease.hasLeaderOutlasted(client.firstSeenNanos(), expiryNanos());
         return !isCopy
                 && client.record().epoch() >= Math.max(1, configuration.epoch())
                 && (!configuration.hasArbiter() || configuration.arbiter() == id());

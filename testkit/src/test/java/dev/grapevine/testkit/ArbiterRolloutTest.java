@@ -156,6 +156,36 @@ class ArbiterRolloutTest extends RingWithArbiter {
     }
 
     @Test
+    void aNewcomerWithACopyOfTheStoreStaysOutWhileTheRealOneIsDown() throws IOException {
+        InMemoryArbiter copy = new InMemoryArbiter();
+        otherArbiters = index -> index == 1 ? copy : null;
+        start(1, 1);
+        copy.compareAndSet(recordKey, null, arbiter.read(recordKey).orElseThrow());
+        cluster.add();
+        run(15);
+        reachesArbiter = index -> false;
+        run(30);
+        cluster.partition(1);
+        reachesArbiter = index -> true;
+        run(30);
+        assertThat(keysOf(0)).isEqualTo(KEYS.size());
+        assertThat(keysOf(1)).isZero();
+    }
+
+    /** The leader responds long after the record has expired, but grants nothing. That does not make the store a copy. */
+    @Test
+    void aNewcomerTakesOverFromALeaderThatHasLostTheArbiter() {
+        start(1, 1);
+        reachesArbiter = index -> index != 0;
+        run(15);
+        cluster.add();
+        run(15);
+        cluster.powerOff(0);
+        run(20);
+        assertThat(keysOf(1)).isEqualTo(KEYS.size());
+    }
+
+    @Test
     void aRolloutCanReplaceTheArbiterWithAShortGap() {
         InMemoryArbiter other = new InMemoryArbiter();
         otherArbiters = index -> index >= 3 ? other : null;
