@@ -5,6 +5,8 @@ import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -124,7 +126,8 @@ final class CounterLedger {
     }
 
     /**
-     * Moves the lines from before the horizon to the sum.
+     * Moves the lines from before the horizon to the sum. The watermark stays below the first fold of every line that
+     * remains, so sums with the same watermark are of the same runs.
      *
      * @param withEntries the runs that would count again without their lines
      */
@@ -132,8 +135,13 @@ final class CounterLedger {
         long end = horizonMillis;
         for (CounterRun run : withEntries)
             if (lines.get(run.id()) instanceof Line line) end = Math.min(end, line.foldedMillis);
-        for (Line line : lines.values()) {
-            if (line.foldedMillis >= end) continue;
+        List<Line> latestFirst = new ArrayList<>(lines.values());
+        latestFirst.sort(Comparator.comparingLong(Line::foldedMillis).reversed());
+        for (Line line : latestFirst) {
+            if (line.foldedMillis >= end) {
+                end = Math.min(end, line.firstFoldedMillis);
+                continue;
+            }
             sum = sum.plus(line.totals);
             watermark = Math.max(watermark, line.foldedMillis);
             CoverageProbe.COUNTER_WATERMARK_RAISED.hit();

@@ -33,6 +33,20 @@ class CounterLedgerTest {
         assertThat(both.exceedsSumOf(first)).isTrue();
     }
 
+    /** Otherwise both sides would have a sum up to the same time, but of different runs, and the larger would win. */
+    @Test
+    void aRunThatWasFoldedAgainHoldsBackThoseOfItsFirstFold() {
+        first.add(RUN + 1, 100, CounterTotals.of(1));
+        both.add(RUN + 1, 100, CounterTotals.of(1_000));
+        first.sumUp(150, List.of());
+        both.sumUp(150, List.of());
+        assertThat(both.exceedsSumOf(first)).isTrue();
+
+        both.sumUp(250, List.of());
+        assertThat(both.hasLines()).isFalse();
+        assertThat(both.value()).isEqualTo(1_008);
+    }
+
     @Test
     void aRunThatWasSummedWithAllItsFoldsLosesNothing() {
         CounterLedger summed = join(first, both);
