@@ -108,7 +108,10 @@ final class Checkpoints {
         return List.copyOf(heads);
     }
 
-    /** Returns the passed checkpoints that follow from all older ones, oldest first. Only these can become the horizon. */
+    /**
+     * Returns the passed checkpoints that follow from all older ones, oldest first. Only these can become the horizon, also if
+     * a peer proposes it: with any other, this replica would forget something that the peer may never have passed.
+     */
     List<Checkpoint> cuts() {
         List<Checkpoint> cuts = new ArrayList<>();
         Set<Long> heads = new TreeSet<>();
@@ -118,6 +121,11 @@ final class Checkpoints {
             if (heads.size() == 1) cuts.add(checkpoint);
         }
         return cuts;
+    }
+
+    /** Returns whether this replica has passed a checkpoint, but also an older one from which that does not follow. */
+    boolean isOnBranch(long id) {
+        return passed.containsKey(id) && cuts().stream().noneMatch(cut -> cut.id() == id);
     }
 
     private static void append(Checkpoint checkpoint, Set<Long> heads) {

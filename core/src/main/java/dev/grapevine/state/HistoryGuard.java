@@ -137,7 +137,7 @@ final class HistoryGuard {
         Horizon own = checkpoints.horizon();
         if (stamp.equals(Stamp.NONE)) return !own.hasForgotten();
         if (own.cluster() != 0 && stamp.horizon() == (int) own.id()) return true;
-        for (Checkpoint checkpoint : checkpoints.passed().values())
+        for (Checkpoint checkpoint : checkpoints.cuts())
             if (stamp.horizon() == (int) checkpoint.id()) {
                 setHorizon(checkpoint.asHorizon());
                 return true;
@@ -150,7 +150,9 @@ final class HistoryGuard {
 
     private Lineage lineage() {
         Set<Long> passed = new TreeSet<>(checkpoints.inherited());
-        passed.addAll(checkpoints.passed().keySet());
+        for (Checkpoint cut : checkpoints.cuts()) passed.add(cut.id());
+        passed.addAll(checkpoints.heads());
+        passed.remove(checkpoints.horizon().checkpoint());
         boolean hasLostPoll = poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
         boolean isBehind = behindMillis != 0 || context.nowNanos < behindUntilNanos;
         return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, isBehind, hasLostPoll, hasData());
@@ -167,7 +169,9 @@ final class HistoryGuard {
         if (!peer.isBehind() && peer.resumedMillis() == 0 && peer.horizon().cluster() != 0) source = from;
         if (poll != null) poll.onReply(from, peer, own);
         if (own.canFollow(peer) || own.canJoin(peer) && !peer.canFollow(own)) {
-            boolean isNew = own.horizon().id() != peer.horizon().id();
+            // The head of a branch is listed until the next checkpoint. Only then do both sides see the conflict.
+            boolean isNew = own.horizon().id() != peer.horizon().id()
+                    && !checkpoints.isOnBranch(peer.horizon().checkpoint());
             if (!own.canFollow(peer)) join(peer);
             else if (isNew) setHorizon(peer.horizon());
             if (isNew) exchange.accept(from);

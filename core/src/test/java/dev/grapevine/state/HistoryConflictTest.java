@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.state.StateMessage.Handshake;
 import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +55,37 @@ class HistoryConflictTest {
 
         node.runFor(maxSeparation / 16); // a checkpoint is made after a 64th, and forgotten as much too late
         assertThat(showsThatItIsBehind()).isFalse();
+    }
+
+    /** The peer has forgotten the last checkpoint of one branch, and never passed the older one of the other. */
+    @Test
+    void itTakesNoHorizonThatWouldForgetAnotherBranch() {
+        node.runFor(StateCluster.SECOND);
+        hear(1, FIRST, false);
+        Checkpoint older = passSuccessorOfFirst(5);
+        Checkpoint later = passSuccessorOfFirst(6);
+
+        hear(2, later.asHorizon(), false);
+        assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(FIRST);
+
+        hear(2, older.asHorizon(), false);
+        assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(older.asHorizon());
+    }
+
+    private Checkpoint passSuccessorOfFirst(long millis) {
+        VersionVector none = VersionVector.EMPTY;
+        Checkpoint next = new Checkpoint(
+                millis << 16,
+                FIRST.cluster(),
+                millis,
+                List.of(FIRST.checkpoint()),
+                none,
+                none,
+                none,
+                PackedDeletes.of(new TreeMap<>()));
+        node.replica.store().put(Origin.writer(9), next.key(), null, next.toValue(), 0);
+        node.replica.store().checkpoints.update();
+        return next;
     }
 
     private boolean showsThatItIsBehind() {

@@ -328,38 +328,88 @@ class SeparationTest {
         for (int node = 0; node < 4; node++) assertThat(counter(node).value()).isEqualTo(sum);
     }
 
-    /** Node 2 meets node 3 in time, and that meets the rest in time. But the rest has summed up node 2's run by then. */
+    /** Adds enough runs to the counter for a fold, and returns their sum. */
+    private int countInNewPods(int node) {
+        for (int i = 0; i < 4; i++) {
+            replace(node);
+            counter(node).add(1);
+            cluster.runFor(ofSeconds(3));
+        }
+        return 4;
+    }
+
+    /**
+     * Node 2 meets node 3 in time, and that meets the rest in time. But the rest has summed up node 2's run by then. The sides
+     * merge, since node 2 was paused, and so made no checkpoint before the rest's horizon. Its side has a higher sum of the same
+     * runs, which wins, unless a fold of its own has kept it from summing them up.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("slow")
-    void incrementsThatArriveTooLateByWayOfAnotherMemberAreSetAside(boolean bothSidesFold) {
+    void incrementsThatArriveTooLateByWayOfAnotherMemberCountOrAreSetAside(boolean bothSidesFold) {
         start(SEPARATION);
         stop(5);
         for (int node = 0; node < 5; node++) counter(node).add(1);
         cluster.runFor(ofSeconds(5));
         Fault first = cluster.partition(1, 2);
         counter(2).add(1_000);
+        cluster.runFor(ofMillis(100));
         long sum = 1_005;
-        for (int pod = 0; pod < (bothSidesFold ? 2 : 1); pod++) {
-            cluster.runFor(ofMinutes(2));
-            for (int i = 0; i < 4; i++, sum++) {
-                replace(pod);
-                counter(pod).add(1);
-                cluster.runFor(ofSeconds(3));
-            }
-        }
-        cluster.runFor(ofMinutes(3));
+        for (int node : List.of(1, 2)) cluster.pause(node);
+        cluster.runFor(ofMinutes(2));
+        sum += countInNewPods(0);
+        cluster.runFor(ofMinutes(2));
+        for (int node : List.of(1, 2)) cluster.resume(node);
+        cluster.runFor(ofMinutes(2));
+        if (bothSidesFold) sum += countInNewPods(1);
         Fault second = cluster.partition(1, 2, 3);
         first.heal();
-        cluster.runFor(ofMinutes(9));
+        cluster.runFor(ofMinutes(7));
         assertThat(counter(3).value()).isEqualTo(sum);
 
         second.heal();
         cluster.runFor(ofMinutes(1));
-        assertThat(counter(3).value()).isEqualTo(counter(0).value()).isLessThan(sum);
-        assertThat(nodesThatSetAside()).contains(3).doesNotContain(0, 4);
-        cluster.await(cluster.node(3).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
+        assertThat(counter(3).value()).isEqualTo(counter(0).value());
+        if (bothSidesFold) {
+            assertThat(counter(3).value()).isLessThan(sum);
+            assertThat(nodesThatSetAside()).contains(3).doesNotContain(0, 4);
+            cluster.await(cluster.node(3).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
+        } else assertThat(nodesThatSetAside()).isEmpty();
         assertThat(counter(0).value()).isEqualTo(sum);
+    }
+
+    /**
+     * Node 3 returns in time, and brings the rest the first checkpoints of node 2's branch. So they have passed the horizon with
+     * which node 2 returns too late, but it has not passed their delete, nor their fold of the runs that it has folded too.
+     *
+     * @param minutesPaused after which the branch begins. The rest's horizon gets that far
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    @Tag("slow")
+    void aMemberThatReturnsTooLateGivesWayThoughItsHorizonIsKnown(int minutesPaused) {
+        start(SEPARATION);
+        replace(0);
+        for (int node = 0; node < 5; node++) counter(node).add(1);
+        cluster.runFor(ofMinutes(1));
+        Fault first = cluster.partition(2, 3);
+        for (int node : List.of(2, 3)) cluster.pause(node);
+        admins(4).remove("mallory");
+        map(4).remove("mallory");
+        for (int minute = 0; minute < 5; minute++) {
+            if (minute == minutesPaused) for (int node : List.of(2, 3)) cluster.resume(node);
+            if (minute == 2) for (int node : List.of(0, 1)) replace(node);
+            cluster.runFor(ofMinutes(1));
+        }
+        Fault second = cluster.partition(2);
+        first.heal();
+        cluster.runFor(ofSeconds(575));
+
+        second.heal();
+        cluster.runFor(ofMinutes(1));
+        assertAllHave(0, "kept");
+        for (int node = 0; node < 6; node++) assertThat(counter(node).value()).isEqualTo(5);
+        assertThat(nodesThatSetAside()).containsExactly(2);
     }
 
     @Test
