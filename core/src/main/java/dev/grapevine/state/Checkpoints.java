@@ -123,11 +123,6 @@ final class Checkpoints {
         return cuts;
     }
 
-    /** Returns whether this replica has passed a checkpoint, but also an older one from which that does not follow. */
-    boolean isOnBranch(long id) {
-        return passed.containsKey(id) && cuts().stream().noneMatch(cut -> cut.id() == id);
-    }
-
     private static void append(Checkpoint checkpoint, Set<Long> heads) {
         checkpoint.parents().forEach(heads::remove);
         heads.add(checkpoint.id());

@@ -150,9 +150,8 @@ final class HistoryGuard {
 
     private Lineage lineage() {
         Set<Long> passed = new TreeSet<>(checkpoints.inherited());
+        passed.removeAll(checkpoints.passed().keySet());
         for (Checkpoint cut : checkpoints.cuts()) passed.add(cut.id());
-        passed.addAll(checkpoints.heads());
-        passed.remove(checkpoints.horizon().checkpoint());
         boolean hasLostPoll = poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
         boolean isBehind = behindMillis != 0 || context.nowNanos < behindUntilNanos;
         return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, isBehind, hasLostPoll, hasData());
@@ -169,9 +168,7 @@ final class HistoryGuard {
         if (!peer.isBehind() && peer.resumedMillis() == 0 && peer.horizon().cluster() != 0) source = from;
         if (poll != null) poll.onReply(from, peer, own);
         if (own.canFollow(peer) || own.canJoin(peer) && !peer.canFollow(own)) {
-            // The head of a branch is listed until the next checkpoint. Only then do both sides see the conflict.
-            boolean isNew = own.horizon().id() != peer.horizon().id()
-                    && !checkpoints.isOnBranch(peer.horizon().checkpoint());
+            boolean isNew = own.horizon().id() != peer.horizon().id();
             if (!own.canFollow(peer)) join(peer);
             else if (isNew) setHorizon(peer.horizon());
             if (isNew) exchange.accept(from);

@@ -7,8 +7,7 @@ import java.util.List;
  * A replica's whole account of its history, and the rules by which two replicas compare theirs. Each side applies them to
  * both.
  *
- * @param passed ascending, the ids of the checkpoints that it may take as its horizon ({@link Checkpoints#cuts}), and of the
- *     last on each branch, which tell a newcomer when it has caught up
+ * @param passed the ids of the checkpoints that it may take as its horizon ({@link Checkpoints#cuts}), ascending
  * @param resumedMillis see {@link HistoryGuard#resumedMillis}
  * @param isBehind whether it has yet to catch up since it started, has just woken from a long pause, or has had no memory for
  *     all of the state

@@ -57,16 +57,22 @@ class HistoryConflictTest {
         assertThat(showsThatItIsBehind()).isFalse();
     }
 
-    /** The peer has forgotten the last checkpoint of one branch, and never passed the older one of the other. */
-    @Test
-    void itTakesNoHorizonThatWouldForgetAnotherBranch() {
+    /**
+     * A peer that has forgotten the later checkpoint may never have passed the older one. It must see at once that the two
+     * cannot merge, since this node may make no further checkpoint while they refuse each other's messages.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void itTakesNoHorizonThatWouldForgetAnotherBranch(boolean isInherited) {
         node.runFor(StateCluster.SECOND);
-        hear(1, FIRST, false);
+        List<Long> inherited = isInherited ? List.of(6L << 16) : List.of();
+        node.receive(1, new Handshake(new Lineage(FIRST, inherited, 0, false, false, true), true));
         Checkpoint older = passSuccessorOfFirst(5);
         Checkpoint later = passSuccessorOfFirst(6);
 
-        hear(2, later.asHorizon(), false);
+        node.receive(2, new Handshake(new Lineage(later.asHorizon(), List.of(), 0, true, true, true), false));
         assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(FIRST);
+        assertThat(node.sent(Handshake.class).getLast().lineage().passed()).containsExactly(older.id());
 
         hear(2, older.asHorizon(), false);
         assertThat(node.replica.store().checkpoints.horizon()).isEqualTo(older.asHorizon());
