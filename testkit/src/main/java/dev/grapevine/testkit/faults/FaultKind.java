@@ -12,6 +12,7 @@ public enum FaultKind {
 
     PARTITION,
     SHIFTING_PARTITION,
+    RELAYED_PARTITION,
     PARTITION_WITH_CHURN,
     PARTITION_FROM_ARBITER,
     PARTITION_ON_EVENT,
@@ -71,6 +72,7 @@ public enum FaultKind {
     public boolean fits(Setup setup) {
         return switch (this) {
             case SLOW_ARBITER, ARBITER_OUTAGE, PARTITION_FROM_ARBITER -> setup.has(Option.ARBITER);
+            case RELAYED_PARTITION -> setup.has(Option.SHORT_SEPARATION) && setup.members() > 2;
             case ADD_ARBITER -> !setup.has(Option.ARBITER);
             case SEEDS_OUTAGE, STUCK_PODS -> setup.hasSeedProvider();
             case FULL_DISK, SLOW_DISK, REINSTALL -> setup.has(Option.DISKS);
@@ -88,8 +90,16 @@ public enum FaultKind {
     /** Returns whether minutes of this fault can do what seconds of it cannot. */
     boolean worsensWithTime() {
         return switch (this) {
-            case CRASH_ON_EVENT, CRASH_LOOP, REPEATED_PAUSES, CHURN, DRAIN, ROLLOUT, CRASH, STOP, REPLAYED_PACKETS ->
-                false;
+            case CRASH_ON_EVENT,
+                    CRASH_LOOP,
+                    REPEATED_PAUSES,
+                    CHURN,
+                    DRAIN,
+                    ROLLOUT,
+                    CRASH,
+                    STOP,
+                    REPLAYED_PACKETS,
+                    RELAYED_PARTITION -> false;
             default -> true;
         };
     }
@@ -111,6 +121,7 @@ public enum FaultKind {
             case SETTLE -> {}
             case PARTITION -> NetworkFaults.partition(fault, fault.someOf(fault.cluster.history.running()));
             case SHIFTING_PARTITION -> NetworkFaults.shiftPartition(fault);
+            case RELAYED_PARTITION -> RelayedPartition.inject(fault);
             case PARTITION_WITH_CHURN -> Rollouts.churnInPartition(fault);
             case PARTITION_FROM_ARBITER -> ServiceFaults.partitionFromArbiter(fault);
             case PARTITION_ON_EVENT ->

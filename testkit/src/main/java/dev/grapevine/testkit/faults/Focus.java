@@ -191,7 +191,7 @@ enum Focus {
             case STATE ->
                 switch (kind) {
                     case PARTITION_WITH_CHURN -> 70;
-                    case PARTITION, SHIFTING_PARTITION -> 35;
+                    case PARTITION, SHIFTING_PARTITION, RELAYED_PARTITION -> 35;
                     case CLOCK_JUMP, RESTART, CHURN -> 18;
                     case CRASH_LOOP, MASS_CRASH, PAUSE, SCALE_OUT, SCALE_IN, ROLLOUT, REINSTALL, FULL_DISK -> 6;
                     default -> 1;
