@@ -168,6 +168,13 @@ final class Checkpoints {
         return deletes.timestampOf(hash) >= delete.timestamp();
     }
 
+    /** Returns whether the passed checkpoints list the writes of all values of an entry. */
+    boolean listsAll(Entry entry) {
+        return entry.siblings().stream()
+                .allMatch(value ->
+                        logs.get(value.origin()) instanceof OriginLog log && log.checkpointed >= value.version());
+    }
+
     void onReplaced(StateKey key, Entry before, Entry after) {
         if (!Checkpoint.isKey(key) || Purge.isKey(key) || after.hasSiblingsOf(before)) return;
         hasAwaitedChanged = true;

@@ -28,10 +28,12 @@ final class CounterCompactor {
             new TreeSet<>(); // includes the namespaces of all counters that have a next step
     private final Set<String> crowded =
             new TreeSet<>(); // those that may get one when a member goes, or the horizon moves
+    private final Set<String> unlisted = new TreeSet<>(); // those that may get one with the next checkpoint
     private final Set<StateKey> foldedTwice = new TreeSet<>(); // see CounterState.noteEarlierFolds
     private Watches.@Nullable Watch watch;
     private long nextCompareNanos;
     private long horizon; // when the candidates were last chosen
+    private long passedCount; // likewise
 
     CounterCompactor(ReplicaContext context, Watches watches) {
         this.context = context;
@@ -54,6 +56,11 @@ final class CounterCompactor {
     /** Called after every input. */
     void update() {
         if (!foldedTwice.isEmpty()) noteEarlierFolds();
+        if (passedCount != store.checkpoints.passedCount()) {
+            passedCount = store.checkpoints.passedCount();
+            if (candidates.addAll(unlisted)) schedule(context.settings.collectNanos());
+            unlisted.clear();
+        }
         if (horizon == store.checkpoints.horizon().id()) return;
         horizon = store.checkpoints.horizon().id();
         onViewChanged();
@@ -132,6 +139,7 @@ final class CounterCompactor {
                     || views.stream().anyMatch(view -> view.hasLines() || !view.deletedLedgers.isEmpty()))
                 crowded.add(namespace);
             else crowded.remove(namespace);
+            if (views.stream().anyMatch(CounterState::hasUnlistedLines)) unlisted.add(namespace);
             boolean hasDelete = CounterDeletes.hasCounter(namespace, store);
             LongPredicate isNamed = run -> CounterDeletes.hasRun(run, store);
             if (hasDelete && views.stream().anyMatch(CounterState::hasLines))
@@ -141,7 +149,7 @@ final class CounterCompactor {
             LongPredicate isDeleted = hasDelete ? isNamed : run -> true;
             List<Compaction> own = views.stream()
                     .filter(view -> hasDelete || view.deletedLedgers.stream().allMatch(this::hasSeenAllOf))
-                    .map(view -> view.compact(this::isRunning, isDeleted, store.checkpoints, context.limits))
+                    .map(view -> view.compact(this::isRunning, isDeleted, store, context.limits))
                     .filter(step -> !step.isEmpty() && !isBeyondGap(step.base()))
                     .toList();
             if (!steps.addAll(own)) remaining.remove();

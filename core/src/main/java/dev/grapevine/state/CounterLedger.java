@@ -14,25 +14,47 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * The totals of a counter's folded {@linkplain CounterRun runs}: a line for each, and one sum for those that were folded
- * before the {@link Horizon}. Lines merge by maximum, so a run counts once however many members fold it, and with its
- * latest totals. Every member that may still merge has the lines of the sum, so of two sums the later wins.
- * It may know higher totals for them, which is for {@link #exceedsSumOf} to tell.
+ * The totals of a counter's folded {@linkplain CounterRun runs}: a line for each, and one sum for the old ones. Lines merge by
+ * maximum, so a run counts once however many members fold it, and with its latest totals.
+ *
+ * <p>A line enters the sum only when a {@link Checkpoint} up to the {@link Horizon} has listed a write of its totals. So every
+ * member that may still merge has all that is in the sum, and of two sums the later wins. It may have more, which is for
+ * {@link #exceedsSumOf} to tell.
  */
 final class CounterLedger {
+    private static final long UNLISTED = Long.MAX_VALUE;
+
     /**
      * @param foldedMillis the time in the id of the newest checkpoint when the line was added
      * @param firstFoldedMillis the earliest such time, if several members have added it
+     * @param listedMillis the time in the id of a checkpoint by which a write of these totals was listed, or {@link #UNLISTED}
      * @param isDeleted see {@link CounterDeletes}. Its totals then stay at 0
      */
-    private record Line(long foldedMillis, long firstFoldedMillis, CounterTotals totals, boolean isDeleted) {
+    private record Line(
+            long foldedMillis, long firstFoldedMillis, long listedMillis, CounterTotals totals, boolean isDeleted) {
+        /** Returns a line that changes only the totals of another. */
+        static Line undated(CounterTotals totals, boolean isDeleted) {
+            return new Line(0, Long.MAX_VALUE, UNLISTED, totals, isDeleted);
+        }
+
         Line max(Line other) {
             boolean deleted = isDeleted || other.isDeleted;
+            CounterTotals joined = deleted ? CounterTotals.NONE : totals.max(other.totals);
             return new Line(
                     Math.max(foldedMillis, other.foldedMillis),
                     Math.min(firstFoldedMillis, other.firstFoldedMillis),
-                    deleted ? CounterTotals.NONE : totals.max(other.totals),
+                    Math.min(listedMillisOf(joined), other.listedMillisOf(joined)),
+                    joined,
                     deleted);
+        }
+
+        private long listedMillisOf(CounterTotals wanted) {
+            return totals.equals(wanted) ? listedMillis : UNLISTED;
+        }
+
+        Line listedBy(long millis) {
+            long listed = Math.clamp(millis, firstFoldedMillis, CounterRun.MAX_TIMESTAMP);
+            return new Line(foldedMillis, firstFoldedMillis, Math.min(listedMillis, listed), totals, isDeleted);
         }
     }
 
@@ -42,6 +64,17 @@ final class CounterLedger {
 
     boolean hasLines() {
         return !lines.isEmpty();
+    }
+
+    /** Returns whether a line waits for a checkpoint. */
+    boolean hasUnlistedLines() {
+        return lines.values().stream().anyMatch(line -> line.listedMillis == UNLISTED);
+    }
+
+    /** Notes that the checkpoints up to this time list a write of that ledger, which has been joined into this one. */
+    void noteListed(CounterLedger written, long checkpointMillis) {
+        written.lines.forEach((run, listed) ->
+                lines.computeIfPresent(run, (id, line) -> line.max(listed.listedBy(checkpointMillis))));
     }
 
     boolean lists(long run) {
@@ -57,12 +90,12 @@ final class CounterLedger {
     /** Adds a line for a run, unless it has one. */
     void add(long run, long foldedMillis, CounterTotals totals) {
         long millis = Math.min(Math.max(foldedMillis, watermark + 1), CounterRun.MAX_TIMESTAMP);
-        lines.putIfAbsent(run, new Line(millis, millis, totals, false));
+        lines.putIfAbsent(run, new Line(millis, millis, UNLISTED, totals, false));
     }
 
     /** Raises the totals of a run, if it has a line. */
     void raise(long run, CounterTotals totals) {
-        lines.computeIfPresent(run, (id, line) -> line.max(new Line(0, Long.MAX_VALUE, totals, false)));
+        lines.computeIfPresent(run, (id, line) -> line.max(Line.undated(totals, false)));
     }
 
     Set<Long> runs() {
@@ -71,9 +104,8 @@ final class CounterLedger {
 
     /** Stops counting the lines of these runs. */
     void delete(LongPredicate isDeleted) {
-        lines.replaceAll((run, line) -> !line.isDeleted && isDeleted.test(run)
-                ? line.max(new Line(0, Long.MAX_VALUE, CounterTotals.NONE, true))
-                : line);
+        lines.replaceAll((run, line) ->
+                !line.isDeleted && isDeleted.test(run) ? line.max(Line.undated(CounterTotals.NONE, true)) : line);
     }
 
     /**
@@ -126,7 +158,7 @@ final class CounterLedger {
     }
 
     /**
-     * Moves the lines from before the horizon to the sum. The watermark stays below the first fold of every line that
+     * Moves the lines that were listed before the horizon to the sum. The watermark stays below the first fold of every line that
      * remains, so sums with the same watermark are of the same runs.
      *
      * @param withEntries the runs that would count again without their lines
@@ -135,6 +167,7 @@ final class CounterLedger {
         long end = horizonMillis;
         for (CounterRun run : withEntries)
             if (lines.get(run.id()) instanceof Line line) end = Math.min(end, line.foldedMillis);
+        for (Line line : lines.values()) if (line.listedMillis >= horizonMillis) end = Math.min(end, line.foldedMillis);
         List<Line> latestFirst = new ArrayList<>(lines.values());
         latestFirst.sort(Comparator.comparingLong(Line::foldedMillis).reversed());
         for (Line line : latestFirst) {
@@ -171,6 +204,7 @@ final class CounterLedger {
             out.flag(line.isDeleted);
             out.varint(line.foldedMillis - watermark);
             out.varint(line.foldedMillis - line.firstFoldedMillis);
+            out.varint(line.listedMillis == UNLISTED ? 0 : 1 + line.listedMillis - line.firstFoldedMillis);
             line.totals.write(out);
         });
     }
@@ -185,7 +219,10 @@ final class CounterLedger {
             boolean isDeleted = Wire.varint(from, 1) == 1;
             long foldedMillis = ledger.watermark + Wire.varint(from, CounterRun.MAX_TIMESTAMP - ledger.watermark);
             long firstFoldedMillis = foldedMillis - Wire.varint(from, foldedMillis);
-            ledger.lines.put(run, new Line(foldedMillis, firstFoldedMillis, CounterTotals.read(from), isDeleted));
+            long listed = Wire.varint(from, 1 + CounterRun.MAX_TIMESTAMP - firstFoldedMillis);
+            long listedMillis = listed == 0 ? UNLISTED : firstFoldedMillis + listed - 1;
+            ledger.lines.put(
+                    run, new Line(foldedMillis, firstFoldedMillis, listedMillis, CounterTotals.read(from), isDeleted));
         }
         return ledger;
     }

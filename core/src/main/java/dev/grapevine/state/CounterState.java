@@ -138,6 +138,11 @@ public final class CounterState {
         return ledger.hasLines();
     }
 
+    /** See {@link CounterLedger#hasUnlistedLines}. */
+    boolean hasUnlistedLines() {
+        return ledger.hasUnlistedLines();
+    }
+
     /** See {@link CounterLedger#exceedsSumOf}. */
     boolean exceedsSumOf(CounterLedger later) {
         return ledger.exceedsSumOf(later);
@@ -175,7 +180,8 @@ public final class CounterState {
      * @param isRunning whether the process of an origin is live
      * @param isDeleted whether the application has deleted a run
      */
-    Compaction compact(Predicate<Origin> isRunning, LongPredicate isDeleted, Checkpoints checkpoints, Limits limits) {
+    Compaction compact(Predicate<Origin> isRunning, LongPredicate isDeleted, StateStore store, Limits limits) {
+        Checkpoints checkpoints = store.checkpoints;
         // The oldest, so that no two members fold two entries into each other.
         CounterRun base = undeleted.isEmpty() ? null : undeleted.getFirst();
         long horizonMillis = Horizon.millisOf(checkpoints.horizon().checkpoint());
@@ -196,6 +202,8 @@ public final class CounterState {
         List<StateKey> deleted = Stream.concat(revived.stream(), isStored ? others.stream() : Stream.empty())
                 .map(CounterRun::key)
                 .toList();
+        if (base != null && base.ledger() != null && checkpoints.listsAll(store.entryOf(base.key())))
+            next.noteListed(base.ledger(), Horizon.millisOf(checkpoints.newest()));
         next.sumUp(horizonMillis, others);
         List<CounterRun> ended = ended(isRunning);
         if (!limits.isReached(Limit.COUNTER_RUNS, ended.size())) ended.clear();

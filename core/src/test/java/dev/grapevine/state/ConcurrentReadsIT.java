@@ -77,7 +77,7 @@ class ConcurrentReadsIT {
                             0);
                     CounterState.Compaction step = CounterState.of(CounterState.entries(store, "chits"))
                             .getFirst()
-                            .compact(origin -> false, run -> false, store.checkpoints, Limits.DEFAULT);
+                            .compact(origin -> false, run -> false, store, Limits.DEFAULT);
                     step.deleted().forEach(this::drop);
                     CounterRun base = step.base();
                     if (base != null) base.write(store, WRITER, CounterRun.valueOf(step.ledger()));

@@ -14,8 +14,14 @@ class CounterLedgerTest {
 
     private static CounterLedger folded(long millis, long total) {
         CounterLedger ledger = new CounterLedger();
-        ledger.add(RUN, millis, CounterTotals.of(total));
+        add(ledger, RUN, millis, total);
         return ledger;
+    }
+
+    /** The next checkpoint lists the fold. */
+    private static void add(CounterLedger ledger, long run, long millis, long total) {
+        ledger.add(run, millis, CounterTotals.of(total));
+        ledger.noteListed(join(ledger, ledger), millis + 10);
     }
 
     private static CounterLedger join(CounterLedger one, CounterLedger other) {
@@ -36,8 +42,8 @@ class CounterLedgerTest {
     /** Otherwise both sides would have a sum up to the same time, but of different runs, and the larger would win. */
     @Test
     void aRunThatWasFoldedAgainHoldsBackThoseOfItsFirstFold() {
-        first.add(RUN + 1, 100, CounterTotals.of(1));
-        both.add(RUN + 1, 100, CounterTotals.of(1_000));
+        add(first, RUN + 1, 100, 1);
+        add(both, RUN + 1, 100, 1_000);
         first.sumUp(150, List.of());
         both.sumUp(150, List.of());
         assertThat(both.exceedsSumOf(first)).isTrue();
@@ -45,6 +51,22 @@ class CounterLedgerTest {
         both.sumUp(250, List.of());
         assertThat(both.hasLines()).isFalse();
         assertThat(both.value()).isEqualTo(1_008);
+    }
+
+    @Test
+    void aLateIncrementKeepsItsLineUntilTheHorizonListsIt() {
+        CounterLedger before = join(first, first);
+        first.raise(RUN, CounterTotals.of(6));
+        first.noteListed(before, 120);
+        first.sumUp(1_000, List.of());
+        assertThat(first.hasLines()).isTrue();
+
+        first.noteListed(join(first, first), 1_100);
+        first.sumUp(1_100, List.of());
+        assertThat(first.hasLines()).isTrue();
+        first.sumUp(1_101, List.of());
+        assertThat(first.hasLines()).isFalse();
+        assertThat(first.value()).isEqualTo(6);
     }
 
     @Test

@@ -340,13 +340,13 @@ class SeparationTest {
 
     /**
      * Node 2 meets node 3 in time, and that meets the rest in time. But the rest has summed up node 2's run by then. The sides
-     * merge, since node 2 was paused, and so made no checkpoint before the rest's horizon. Its side has a higher sum of the same
-     * runs, which wins, unless a fold of its own has kept it from summing them up.
+     * merge, since node 2 was paused, and so made no checkpoint before the rest's horizon. Its side has counted more than the
+     * rest's sum, and reports that.
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("slow")
-    void incrementsThatArriveTooLateByWayOfAnotherMemberCountOrAreSetAside(boolean bothSidesFold) {
+    void incrementsThatArriveTooLateByWayOfAnotherMemberAreSetAside(boolean bothSidesFold) {
         start(SEPARATION);
         stop(5);
         for (int node = 0; node < 5; node++) counter(node).add(1);
@@ -370,12 +370,69 @@ class SeparationTest {
         second.heal();
         cluster.runFor(ofMinutes(1));
         assertThat(counter(3).value()).isEqualTo(counter(0).value());
-        if (bothSidesFold) {
-            assertThat(counter(3).value()).isLessThan(sum);
-            assertThat(nodesThatSetAside()).contains(3).doesNotContain(0, 4);
-            cluster.await(cluster.node(3).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
-        } else assertThat(nodesThatSetAside()).isEmpty();
+        assertThat(counter(3).value()).isEqualTo(sum - 1_000);
+        assertThat(nodesThatSetAside()).contains(3).doesNotContain(0, 4);
+        cluster.await(cluster.node(3).state().backup().importSetAside(StateBackup.Existing.OVERWRITE));
         assertThat(counter(0).value()).isEqualTo(sum);
+    }
+
+    /** The runs of nodes 2 and 4 are folded while those are away. Each brings its last increment to another side of a partition. */
+    @Test
+    @Tag("slow")
+    void lateIncrementsOnBothSidesOfAPartitionAllCount() {
+        start(SEPARATION);
+        for (int node = 0; node < 6; node++) counter(node).add(1);
+        cluster.runFor(ofSeconds(5));
+        List<Fault> away = List.of(cluster.partition(2), cluster.partition(4));
+        for (int node : List.of(2, 4)) counter(node).add(1_000);
+        cluster.runFor(ofMillis(100));
+        for (int node : List.of(2, 4)) cluster.pause(node);
+        cluster.runFor(ofMinutes(2));
+        long sum = 2_006 + countInNewPods(0);
+        cluster.runFor(ofMinutes(4));
+
+        Fault partition = cluster.partition(0, 2, 3);
+        away.forEach(Fault::heal);
+        for (int node : List.of(2, 4)) cluster.resume(node);
+        cluster.runFor(ofMinutes(8));
+        for (int node = 0; node < 6; node++) assertThat(counter(node).value()).isEqualTo(sum - 1_000);
+        partition.heal();
+        assertAllKeepCounting(sum, BEYOND);
+    }
+
+    /**
+     * Nodes 2 and 3 start from their disks in a partition, and fold the counter while their newest checkpoint is half an hour old.
+     * Node 4 brings them those of the rest, one of which becomes the horizon. The rest has folded the same runs meanwhile.
+     */
+    @Test
+    @Tag("slow")
+    void aFoldAfterARestartCountsOnceThoughItsLastCheckpointIsForgotten() {
+        start(ofMinutes(64));
+        for (int node = 0; node < 6; node++) counter(node).add(1);
+        cluster.runFor(ofMinutes(2));
+        stop(2, 3);
+        Fault first = cluster.partition(2, 3);
+        cluster.runFor(ofMinutes(30));
+        for (int node : List.of(2, 3)) cluster.start(node);
+        cluster.runFor(ofMinutes(2));
+        Fault second = cluster.partition(2, 3, 4);
+        first.heal();
+        cluster.runFor(ofMinutes(2));
+        long sum = 6 + countInNewPods(0);
+        cluster.runFor(ofMinutes(40));
+
+        second.heal();
+        assertAllKeepCounting(sum, ofMinutes(70));
+    }
+
+    /** Checks the counter after the sides have merged, and again after its runs are summed up. */
+    private void assertAllKeepCounting(long sum, Duration untilSummed) {
+        for (Duration wait : List.of(ofMinutes(2), untilSummed)) {
+            cluster.runFor(wait);
+            for (int node = 0; node < 6; node++)
+                assertThat(counter(node).value()).isEqualTo(sum);
+            assertThat(nodesThatSetAside()).isEmpty();
+        }
     }
 
     /**
