@@ -256,12 +256,18 @@ final class Quorums {
         for (Instance participant : participants(history, since))
             if (!MemberWorkload.hadJoined(participant, since) || !participant.wasAwake(since, since))
                 lost.add(participant.name());
-        // Those that have left gracefully before have given up their votes.
         boolean hasLostOneOfTwo = participantsBetween(history, since, at)
                 .filter(instance -> lost.contains(instance.name()) && instance.endedAt() <= at)
-                .anyMatch(instance -> instance.stoppedAt() == instance.endedAt()
-                        && participants(history, instance.endedAt()).size() == 2);
+                .anyMatch(instance ->
+                        instance.stoppedAt() == instance.endedAt() && hadTwoVoters(history, instance.endedAt()));
         return hasLostOneOfTwo || hasEnded && lost.size() > tolerated(history, since);
+    }
+
+    /** Those that leave gracefully give up their votes at once, but for the last one, which has to hand over to a newcomer. */
+    private static boolean hadTwoVoters(History history, double at) {
+        int staying = participants(history, at).size();
+        return staying == 2
+                || staying == 1 && participantsBetween(history, at, at).count() > 1;
     }
 
     private static boolean hasStartedCutOff(History history, Instance participant, double since) {

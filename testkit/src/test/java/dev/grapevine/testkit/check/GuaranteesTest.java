@@ -46,6 +46,16 @@ class GuaranteesTest {
         assertThat(report.excuses().get("lost-majority")).isPositive();
     }
 
+    /** All nodes stop, but one waits for a job. Another restarts, becomes the second voter, and is killed for good. */
+    @Test
+    void aRingMayStopWhenItsLastVoterHandsOverToANewcomerThatCrashes() {
+        var report = new Checker()
+                .replay("seed=1799443896866 members=3 jobs disks kubernetes settle(0,0,0)"
+                        + " full-stop(3.901,0.258,3) crash-on-event(1.695,0.002,5)");
+        report.assertPassed();
+        assertThat(report.excuses().get("lost-majority")).isPositive();
+    }
+
     @Test
     void aRingThatHasShrunkToTwoVotersMayStopWhenOneCrashesForGood() {
         new Checker()
