@@ -328,6 +328,7 @@ final class Cluster implements AutoCloseable {
     }
 
     private void exit(Instance leaver) {
+        sample(leaver); // as before a kill
         try {
             leaver.node().close();
         } catch (RejectedException e) {

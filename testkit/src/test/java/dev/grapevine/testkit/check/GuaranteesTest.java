@@ -161,6 +161,21 @@ class GuaranteesTest {
         assertThat(report.excuses().get("set-aside")).isPositive();
     }
 
+    /** A node that is leaving meets the rest after too long a partition, sets its state aside, and exits 60 ms later. */
+    @Test
+    @Tag("slow")
+    void whatANodeReportsJustBeforeItExitsCounts() {
+        var report = new Checker()
+                .replay(
+                        "seed=1799457170197 members=4 counters sessions sets address-reuse long-cold-start"
+                                + " short-separation custom-times slow-replication endless-load relayed-partition(0,1,1)"
+                                + " relayed-partition(9.933,0.002,2) settle(0,0,0) relayed-partition(0.796,1,4)"
+                                + " relayed-partition(13.127,1,5) relayed-partition(16.987,1,6) relayed-partition(0.175,1,7)"
+                                + " relayed-partition(0.959,1,8) relayed-partition(23.024,0.43,9) relayed-partition(13.99,1,10)");
+        report.assertPassed();
+        assertThat(report.excuses().get("set-aside")).isPositive();
+    }
+
     /** Each of 27 nodes makes a last write as all are stopped, and 18 of those go to a map with room for 12. */
     @Test
     @Tag("nightly")
