@@ -101,6 +101,34 @@ class CounterScopeTest {
         world.requireExactValues();
     }
 
+    /** Restarts never end, so the ledger is rewritten long before the horizon reaches any write of it. */
+    @Test
+    void aCounterNamesOnlyTheRunsOfAboutOneSeparation() {
+        int restartsPerSeparation = 12;
+        long pauseNanos = 25 * SECOND;
+        ThreeReplicas replicas = new ThreeReplicas(Limits.DEFAULT, restartsPerSeparation * pauseNanos);
+        int restarts = 5 * restartsPerSeparation;
+        for (int i = 0; i < restarts; i++) {
+            replicas.restart(2);
+            replicas.net.run(pauseNanos);
+            replicas.write(2, new StateCommand.Increment(COUNTER, 1));
+            replicas.net.run(SECOND);
+            assertThat(foldedRuns(replicas)).isLessThan(2L * restartsPerSeparation);
+        }
+        assertThat(foldedRuns(replicas)).isPositive();
+
+        replicas.net.run(2 * restartsPerSeparation * pauseNanos);
+        assertThat(foldedRuns(replicas)).isZero();
+        assertThat(CounterState.value(replicas.store(0), COUNTER)).isEqualTo(restarts);
+    }
+
+    private static long foldedRuns(ThreeReplicas replicas) {
+        return CounterState.entries(replicas.store(0), Namespaces.counter(COUNTER)).values().stream()
+                .flatMap(entry -> CounterRun.ledgersIn(entry).stream())
+                .mapToLong(ledger -> ledger.runs().size())
+                .sum();
+    }
+
     @Test
     void resettingACounterOftenCostsTheSameEachTime() {
         ThreeReplicas replicas = new ThreeReplicas(Limits.DEFAULT);
