@@ -48,7 +48,10 @@ final class SeparationInvariants {
                         || ColdStarts.affected(history, since, at)
                         || wasFoundedAnew(history, since, at)
                         || hasOverflowed(history, first)
-                        || Excuse.MISDATED_DISK.applies(checks, hasMisdatedDisk(history, first.instance(), at - since))
+                        || Excuse.MISDATED_WRITES.applies(
+                                checks,
+                                hasMisdatedDisk(history, first.instance(), at - since)
+                                        || seemsSuspended(history, first.instance(), at - since))
                         || Excuse.FIRST_WRITE.applies(checks, hadNoIdYet(history, since)),
                 at,
                 "Alarms",
@@ -72,13 +75,27 @@ final class SeparationInvariants {
                         && hadWrongClock(history, earlier, apartSeconds));
     }
 
+    /** A newcomer whose clock was behind, and then steps ahead, cannot tell that from having been suspended since that time. */
+    private static boolean seemsSuspended(History history, Instance member, double apartSeconds) {
+        return startedBehind(history, member, apartSeconds)
+                && history.events(Lifecycle.ClockJumped.class).stream()
+                        .filter(jump -> jump.instance() == member && jump.at() <= member.readyAt())
+                        .map(Event::fact)
+                        .anyMatch(jump -> (jump.toMillis() - jump.fromMillis()) / 1e3
+                                >= history.setup().maxSeparation());
+    }
+
     private static boolean hadWrongClock(History history, Instance process, double apartSeconds) {
+        return startedBehind(history, process, apartSeconds)
+                || history.events(Lifecycle.ClockJumped.class).stream().anyMatch(jump -> jump.instance() == process);
+    }
+
+    private static boolean startedBehind(History history, Instance process, double apartSeconds) {
         double behindSeconds = process.startedAt()
                 - (process.startedAtMillis() - history.instances().getFirst().startedAtMillis()) / 1e3;
         double window =
                 mayLackMemory(history) ? MIN_SEPARATION : history.setup().maxSeparation();
-        return behindSeconds + apartSeconds >= ColdStarts.CLOCK_RATE * window
-                || history.events(Lifecycle.ClockJumped.class).stream().anyMatch(jump -> jump.instance() == process);
+        return behindSeconds + apartSeconds >= ColdStarts.CLOCK_RATE * window;
     }
 
     /** A member that has no memory for the state falls behind like one that is cut off. */

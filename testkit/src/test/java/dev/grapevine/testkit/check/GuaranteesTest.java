@@ -322,7 +322,17 @@ class GuaranteesTest {
                 .replay(
                         "seed=1799141313325 members=2 expiry disks zones shared-machines aged new-addresses kubernetes long-cold-start short-separation short-grace-period three-voters ipv6 settle(0,0,0) clock-jump(0.187,4.674,2) settle(0,0,0) pause(3.699,4.297,4) clock-jump(1.352,2.946,5) settle(0,0,0) crash-loop(3.576,10.306,7)");
         report.assertPassed();
-        assertThat(report.excuses().get("misdated-disk")).isPositive();
+        assertThat(report.excuses().get("misdated-writes")).isPositive();
+    }
+
+    /** A newcomer whose clock is two minutes behind founds a cluster with another. Its clock steps ahead as they meet the rest. */
+    @Test
+    void aClockThatIsCorrectedBeforeTheJoinLooksLikeASuspend() {
+        var report = new Checker()
+                .replay("seed=1799473953648 members=2 expiry short-separation settle(0,0,0) suspend(587.586,3.545,5)"
+                        + " clock-jump(0.659,2.886,6) bad-rollout(2.869,1,7)");
+        report.assertPassed();
+        assertThat(report.excuses().get("misdated-writes")).isPositive();
     }
 
     /** A partition ends, and two of the three that are back in the group share a clock. Its jump has cost one its lease. */
