@@ -246,8 +246,8 @@ final class JobInvariants {
         Map<List<Object>, Event<Ends>> ends = ends(history, JobWorkload.RETRIED);
         double end = history.now();
         if (wrongClocks(history, end, 0) >= 0.5
-                || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end))
-            return;
+                || !GroupWorkload.isAvailable(history, GroupWorkload.sessions(history), end - RETRY_SECONDS, end)
+                || hasBacklog(runs, ends, end)) return;
         Set<Long> done = runs.stream()
                 .filter(run -> outcome(ends, run) == Outcome.DONE)
                 .map(run -> run.fact().scheduledMillis())
@@ -263,6 +263,20 @@ final class JobInvariants {
                         run.at(),
                         "scheduledMillis=" + run.fact().scheduledMillis(),
                         () -> "no attempt has finished " + run.fact());
+    }
+
+    /**
+     * A job has one run at a time, so the retries that a long fault leaves behind wait for each other. Returns whether it has
+     * worked for longer in its last two periods than the occurrences of those can take.
+     */
+    private static boolean hasBacklog(List<Event<Begins>> runs, Map<List<Object>, Event<Ends>> ends, double now) {
+        double busySeconds = 0;
+        for (Event<Begins> run : runs) {
+            Event<Ends> end = ends.get(List.of(run.instance(), run.fact().token()));
+            double to = Math.min(end == null ? now : end.at(), run.at() + JobWorkload.RETRIED_LONGEST_RUN);
+            busySeconds += Math.max(0, to - Math.max(run.at(), now - 2 * JobWorkload.RETRIED_PERIOD));
+        }
+        return busySeconds > 2 * JobWorkload.RETRIED_LONGEST_RUN;
     }
 
     private static void pausedJobStaysPaused(History history, Checks checks) {

@@ -24,6 +24,8 @@ final class JobWorkload implements Workload {
     static final String NIGHTLY = PREFIX + "nightly";
     static final int PERIOD = 5;
     static final int TIMEOUT = 15;
+    static final int RETRIED_PERIOD = 2 * PERIOD;
+    static final int RETRIED_LONGEST_RUN = 7;
 
     record Begins(String job, long scheduledMillis, int attempt, long token) {}
 
@@ -56,9 +58,9 @@ final class JobWorkload implements Workload {
         schedule(
                 instance,
                 RETRIED,
-                Schedule.fixedRate(period.multipliedBy(2)),
+                Schedule.fixedRate(Duration.ofSeconds(RETRIED_PERIOD)),
                 JobOptions.DEFAULT.withRetries(1_000, Duration.ofMillis(200)).withTimeout(Duration.ofSeconds(TIMEOUT)),
-                7);
+                RETRIED_LONGEST_RUN);
         schedule(instance, PAUSED, Schedule.fixedRate(period), JobOptions.DEFAULT, 0);
         schedule(
                 instance,

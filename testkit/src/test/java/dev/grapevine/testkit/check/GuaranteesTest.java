@@ -335,6 +335,15 @@ class GuaranteesTest {
         assertThat(report.excuses().get("misdated-writes")).isPositive();
     }
 
+    /** A job has thrown for 107 s. Its eleven occurrences are retried one after another, and the last has only just begun. */
+    @Test
+    void retriesMayWaitForEachOther() {
+        new Checker()
+                .replay("seed=1799477480023 members=1 jobs settle(0,0,0) throwing-code(1.932,107.474,2)"
+                        + " pause(108.26,2.38,4) settle(0,0,0) throwing-code(2.315,1.851,6)")
+                .assertPassed();
+    }
+
     /** A partition ends, and two of the three that are back in the group share a clock. Its jump has cost one its lease. */
     @Test
     void theWrongClockOfAMemberThatHasJustLostItsLeaseCountsTowardsAMajority() {
