@@ -264,6 +264,26 @@ class SeparationTest {
         assertThat(wasApplied).isCompletedWithValue(true);
     }
 
+    /** Node 1 has no data directory, and so shows that the clock has repeated itself. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aDataDirectoryTellsTwoProcessesApartThatStartInTheSameMillisecond(int node) {
+        start(SEPARATION);
+        long firstNanos = cluster.simulation().nowNanos();
+        List<Long> generations = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            cluster.crash(node);
+            cluster.simulation()
+                    .setWallOffset(
+                            cluster.host(node),
+                            (firstNanos - cluster.simulation().nowNanos()) / 1_000_000);
+            Grapevine process = cluster.start(node);
+            generations.add(process.member(process.name()).orElseThrow().generation());
+            cluster.runFor(ofSeconds(3));
+        }
+        assertThat(Long.signum(generations.getLast() - generations.getFirst())).isEqualTo(node == 2 ? 1 : 0);
+    }
+
     @Test
     void aVolumeThatIsRestoredFromASnapshotDoesNotReuseAGeneration() throws IOException {
         start(SEPARATION);

@@ -83,6 +83,7 @@ final class Cluster implements AutoCloseable {
     private final int participants;
     private final Map<Integer, Integer> indexes = new HashMap<>(); // of the nodes, by host
     private final Map<Integer, Instance> latest = new TreeMap<>(); // by host
+    private final Map<Integer, Long> lastGenerations = new HashMap<>(); // of the processes that have ended, by host
     private final BitSet reserved = new BitSet(); // hosts on which a pod will restart
     private final Set<Instance> claimed = new HashSet<>();
     private final @Nullable AddressReuse addressReuse;
@@ -198,6 +199,7 @@ final class Cluster implements AutoCloseable {
                 settings.number(),
                 settings.ringOptions(),
                 settings.hasArbiter());
+        if (before != null && wouldRepeatGeneration(before)) sleep(0.002);
         if (index == null) indexes.put(host, simulated.size());
         while (!tryBoot(pod, settings.defect(), index)) sleep(RESTART_BACKOFF);
         reserved.clear(host);
@@ -205,6 +207,20 @@ final class Cluster implements AutoCloseable {
         Instance started = history.instances().getLast();
         if (isReused) started.record(new AddressReuse.AddressReused());
         return started;
+    }
+
+    /** Peers cannot tell such a process from this one, which {@code docs/reference/limitations.md} lists as a limitation. */
+    private boolean wouldRepeatGeneration(Instance before) {
+        clocks.applyTo(host(before));
+        return Objects.equals(lastGenerations.get(before.pod().host()), before.wallMillis());
+    }
+
+    /** Takes the last readings of a process that is about to end. */
+    private void beforeEnd(Instance instance) {
+        sample(instance); // or what it has come to report since the last sample dies with it
+        instance.node()
+                .member(instance.name())
+                .ifPresent(self -> lastGenerations.put(instance.pod().host(), self.generation()));
     }
 
     /** Returns false if the process has exited at once, as it does on a full disk. */
@@ -304,7 +320,7 @@ final class Cluster implements AutoCloseable {
     }
 
     void kill(Instance victim, boolean losesPower) {
-        sample(victim); // or what it has come to report since the last sample dies with it
+        beforeEnd(victim);
         begin(Cause.CRASH, victim, losesPower ? "loses power" : "is killed", 0);
         victim.record(new Lifecycle.Ended());
         if (losesPower) simulated.powerOff(index(victim));
@@ -328,7 +344,7 @@ final class Cluster implements AutoCloseable {
     }
 
     private void exit(Instance leaver) {
-        sample(leaver); // as before a kill
+        beforeEnd(leaver);
         try {
             leaver.node().close();
         } catch (RejectedException e) {
