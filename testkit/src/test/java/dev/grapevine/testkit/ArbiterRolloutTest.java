@@ -196,6 +196,25 @@ class ArbiterRolloutTest extends RingWithArbiter {
         assertThat(Collections.min(tokens.values())).isGreaterThan(before);
     }
 
+    /** That the seed provider no longer lists it does not show that it has stopped. */
+    @Test
+    void aMemberThatCrashesWithTheOldArbiterStopsTheRingUntilItIsRemoved() {
+        InMemoryArbiter other = new InMemoryArbiter();
+        otherArbiters = index -> index >= 1 ? other : null;
+        start(1, 1);
+        String old = cluster.node(0).name();
+        cluster.add();
+        run(10);
+        cluster.powerOff(0);
+        deleted.set(0);
+        run(120);
+        assertThat(keysOf(1)).isZero();
+        assertThat(reason(1, NodeHealth.Kind.RING_UNAVAILABLE)).contains(old, "force-leave");
+
+        cluster.await(cluster.node(1).forceLeave(old));
+        assertOwnedWithin(15);
+    }
+
     @Test
     void aRingWhoseMembersGetDifferentArbitersKeepsItsVotersAndSaysSo() {
         InMemoryArbiter other = new InMemoryArbiter();

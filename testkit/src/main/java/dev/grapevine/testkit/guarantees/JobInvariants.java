@@ -97,10 +97,10 @@ final class JobInvariants {
     /** A minority of the voters is enough if others were out of reach, since those may have missed the last writes. */
     private static boolean haveVotersForgotten(History history, Period gap) {
         double since = history.lastHealthy(gap.from());
-        boolean shareArbiter = history.disturbances(since, gap.to(), Cause.MISCONFIGURATION).stream()
-                        .noneMatch(fault -> fault.toString().contains("other-arbiter"))
-                && Quorums.participantsBetween(history, since - REPAIR_SECONDS, gap.from())
-                        .allMatch(instance -> instance.pod().hasArbiter());
+        boolean shareArbiter =
+                Quorums.otherArbiters(history, since, gap.to()).findAny().isEmpty()
+                        && Quorums.participantsBetween(history, since - REPAIR_SECONDS, gap.from())
+                                .allMatch(instance -> instance.pod().hasArbiter());
         if (shareArbiter) return false;
         long ended = Quorums.participantsBetween(history, since, gap.to())
                 .filter(instance -> instance.stoppedAt() <= gap.to())

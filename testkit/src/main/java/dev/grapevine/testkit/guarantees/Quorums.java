@@ -3,6 +3,7 @@ package dev.grapevine.testkit.guarantees;
 import dev.grapevine.core.Limit;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.testkit.history.Checks;
+import dev.grapevine.testkit.history.Disturbance;
 import dev.grapevine.testkit.history.Disturbance.Cause;
 import dev.grapevine.testkit.history.Event;
 import dev.grapevine.testkit.history.History;
@@ -50,6 +51,12 @@ final class Quorums {
         List<Instance> participants = participants(history, at);
         return !participants.isEmpty()
                 && participants.stream().allMatch(instance -> instance.pod().hasArbiter());
+    }
+
+    /** Returns the rollouts of a member with another arbiter that overlap a period. */
+    static Stream<Disturbance> otherArbiters(History history, double from, double to) {
+        return history.disturbances(from, to, Cause.MISCONFIGURATION).stream()
+                .filter(fault -> fault.toString().contains("other-arbiter"));
     }
 
     /** Returns the size of a ring: the highest that a participant expects, or with an arbiter their number. */

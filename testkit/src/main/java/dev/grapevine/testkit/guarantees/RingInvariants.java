@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
@@ -189,8 +190,9 @@ final class RingInvariants {
         return periods;
     }
 
-    /** Returns whether members without the arbiter have crashed before the ring ever ran with it. */
+    /** Returns whether members without the arbiter have crashed before the ring ever ran with it, or since it last did. */
     private static boolean predatesArbiter(History history, Owned key, double at) {
+        if (awaitsOtherArbiter(history, key, at)) return true;
         double lastOld = history.instances().stream()
                 .filter(instance ->
                         instance.pod().isParticipant() && !instance.pod().hasArbiter())
@@ -199,6 +201,18 @@ final class RingInvariants {
                 .orElse(History.NEVER);
         return lastOld <= at
                 && key.tenures.stream().noneMatch(tenure -> tenure.from < at && tenure.to > lastOld + History.SETTLING);
+    }
+
+    /** Returns whether the ring names a member with another arbiter, which was cut off or crashed, and so may still run it. */
+    private static boolean awaitsOtherArbiter(History history, Owned key, double at) {
+        List<String> reasons = RingWatch.reasons(history, key.ring, at);
+        return history.instances().stream()
+                .filter(member -> member.endedAt() <= at
+                        && Quorums.otherArbiters(history, member.startedAt(), member.startedAt())
+                                .anyMatch(fault -> fault.hits(member))
+                        && history.had(member.startedAt(), member.endedAt(), Cause.PARTITION, Cause.CRASH))
+                .map(member -> Pattern.compile("may have one: [^;]*\\b" + member.name() + "\\b"))
+                .anyMatch(name -> reasons.stream().anyMatch(name.asPredicate()));
     }
 
     /** Returns whether a ring with a size has never run with its arbiter, and lacks the majority that it then needs. */

@@ -344,6 +344,17 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** After the last member has left, one with another arbiter starts the ring, is cut off, and is removed unseen. */
+    @Test
+    void aRingWaitsForAMemberThatMayRunItWithAnotherArbiter() {
+        var report = new Checker()
+                .replay("seed=1799489198718 members=3 jobs bystanders database-seeds arbiter settle(0,0,0)"
+                        + " mass-crash(0.005,19,2) settle(0,0,0) bad-rollout(1.774,8,4) settle(0,0,0)"
+                        + " mass-crash(4.044,0.507,6) arbiter-outage(0.456,10,7) bad-rollout(0.954,8,8)");
+        report.assertPassed();
+        assertThat(report.excuses().get("lost-majority")).isPositive();
+    }
+
     /** A partition ends, and two of the three that are back in the group share a clock. Its jump has cost one its lease. */
     @Test
     void theWrongClockOfAMemberThatHasJustLostItsLeaseCountsTowardsAMajority() {
