@@ -242,14 +242,17 @@ final class HistoryGuard {
         awaitsGeneration = null;
     }
 
-    /** A process that started after both horizons is known to one side only, and neither has forgotten anything about it. */
+    /**
+     * A process that started after both horizons is known to one side only, and neither has forgotten anything about it. This
+     * side has made no checkpoint since it started, so a process that one lists is older, whatever its clock said.
+     */
     private boolean isKept(OriginLog log, Lineage peer) {
         if (!log.origin.shared() || isTooNewToBeOutOfDate()) return true;
         long forgotten = Math.max(peer.horizon().id(), checkpoints.horizon().checkpoint());
         return hasJustStarted()
                 && (log.origin.equals(context.sharedOrigin)
                         || earlierOrigins.contains(log.origin)
-                        || log.startedMillis > Horizon.millisOf(forgotten));
+                        || log.checkpointed == 0 && log.startedMillis > Horizon.millisOf(forgotten));
     }
 
     /** It has only what other newcomers sent it so recently that no cluster has forgotten anything since, by any clock. */

@@ -264,6 +264,30 @@ class SeparationTest {
         assertThat(wasApplied).isCompletedWithValue(true);
     }
 
+    /** A generation is the time of the start, so that of node 1 makes it look newer than any horizon. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    @Tag("slow")
+    void anOldVolumeSetsAsideTheWritesOfAProcessThatStartedWithItsClockAhead(int remover) {
+        start(SEPARATION);
+        cluster.simulation().setWallOffset(cluster.host(1), ofDays(2).toMillis());
+        replace(1);
+        cluster.simulation().setWallOffset(cluster.host(1), 0);
+        admins(1).add("eve");
+        cluster.runFor(ofMinutes(1));
+        Fault partition = cluster.partition(2);
+        admins(remover).remove("eve");
+        cluster.runFor(ofMinutes(3));
+        stop(2);
+        partition.heal();
+        cluster.runFor(BEYOND);
+
+        cluster.await(cluster.start(2).initialSync(ofMinutes(1)));
+        cluster.runFor(ofSeconds(5));
+        for (int node = 0; node < 6; node++)
+            assertThat(admins(node).contains("eve")).as("on node %d", node).isEqualTo(remover == 2);
+    }
+
     /** Node 1 has no data directory, and so shows that the clock has repeated itself. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
