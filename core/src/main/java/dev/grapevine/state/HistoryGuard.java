@@ -37,6 +37,7 @@ final class HistoryGuard {
     private @Nullable Address source; // the last peer that had what it lacks
     private @Nullable Stamp target; // of the last message that showed what it lacks
     private long behindUntilNanos = Long.MIN_VALUE; // after a long pause
+    private long outOfDateNanos = Long.MAX_VALUE; // for the entries that it got without a cluster
     private boolean hasHeardPeer;
     private boolean isFromDisk;
     private @Nullable HistoryPoll poll;
@@ -75,6 +76,7 @@ final class HistoryGuard {
         checkpoints.update();
         isFromDisk = !checkpoints.horizon().equals(Horizon.NONE);
         if (checkpoints.horizon().cluster() != 0) resumedMillis = Math.max(1, context.clock.wallMillis());
+        else if (isFromDisk) outOfDateNanos = 0;
         updateStamp();
     }
 
@@ -153,8 +155,14 @@ final class HistoryGuard {
         passed.removeAll(checkpoints.passed().keySet());
         for (Checkpoint cut : checkpoints.cuts()) passed.add(cut.id());
         boolean hasLostPoll = poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
-        boolean isBehind = behindMillis != 0 || context.nowNanos < behindUntilNanos;
+        boolean isBehind = behindMillis != 0 || context.nowNanos < behindUntilNanos || hasWaitedTooLong();
         return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, isBehind, hasLostPoll, hasData());
+    }
+
+    /** A node that waits for its seeds makes no checkpoints, so their absence does not show that its state is new. */
+    private boolean hasWaitedTooLong() {
+        return context.nowNanos >= outOfDateNanos
+                && checkpoints.newest() == checkpoints.horizon().cluster();
     }
 
     private boolean hasData() {
@@ -320,8 +328,10 @@ final class HistoryGuard {
         checkpoints.update();
         checkCaughtUp();
         if (checkpoints.horizon().cluster() == 0) {
-            if (checkpoints.horizon().wallMillis() == 0 && context.store.logs.hasShared())
+            if (checkpoints.horizon().wallMillis() == 0 && context.store.logs.hasShared()) {
                 checkpoints.setHorizon(new Horizon(0, 0, Math.max(1, context.clock.wallMillis())));
+                outOfDateNanos = context.nowNanos + context.settings.maxSeparationNanos();
+            }
             if (hasData()
                     && !context.node().isAwaitingSeeds()
                     && context.view.selfIndex() == 0

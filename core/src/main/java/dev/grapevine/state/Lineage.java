@@ -9,8 +9,8 @@ import java.util.List;
  *
  * @param passed the ids of the checkpoints that it may take as its horizon ({@link Checkpoints#cuts}), ascending
  * @param resumedMillis see {@link HistoryGuard#resumedMillis}
- * @param isBehind whether it has yet to catch up since it started, has just woken from a long pause, or has had no memory for
- *     all of the state
+ * @param isBehind whether it has yet to catch up since it started, has just woken from a long pause, has waited as long for
+ *     its seeds, or has had no memory for all of the state
  * @param hasLostPoll whether it has just lost a {@link HistoryPoll}, and is about to give way
  * @param hasData whether it holds anything in the application's maps, sets or counters
  */

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -48,11 +49,12 @@ class SeparationTest {
 
     private final SimulatedCluster cluster = SimulatedCluster.of(6, 1);
     private int starts;
+    private IntFunction<Grapevine.Builder> pods = i -> Grapevine.builder("pod-" + starts++);
 
     /** Nodes 0 and 1 get a new name and no data with each start. The others have volumes. */
     private void start(Duration maxSeparation) {
         cluster.settings(i -> (i < 2
-                        ? Grapevine.builder("pod-" + starts++)
+                        ? pods.apply(i)
                         : Grapevine.builder("n" + i)
                                 .dataDirectory(directory.resolve("n" + i))
                                 .fsyncInterval(ofHours(1)))
@@ -836,6 +838,37 @@ class SeparationTest {
 
         for (int node = 0; node < 6; node++) assertThat(map(node).asMap()).containsOnlyKeys("kept");
         assertThat(nodesThatSetAside()).containsExactly(0);
+    }
+
+    /** They found a cluster when they stop waiting for their seeds, and meet the rest before its first checkpoint. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    void nodesThatFoundAClusterAfterSuchAWaitDoNotPassForNew(boolean restarts) {
+        start(ofMinutes(1));
+        stop(0, 1);
+        Fault firewall = cluster.partition(0, 1);
+        IntFunction<Grapevine.Builder> late =
+                i -> Grapevine.builder("late-" + i).dataDirectory(directory.resolve("late-" + i));
+        pods = i -> late.apply(i).coldStartTimeout(ofMinutes(5));
+        for (int node = 0; node < 2; node++) cluster.start(node);
+        cluster.await(map(0).put("mallory", "older"));
+        cluster.runFor(ofSeconds(1));
+        cluster.await(map(2).remove("mallory"));
+        cluster.runFor(ofMinutes(4));
+        if (restarts) {
+            pods = i -> late.apply(i).coldStartTimeout(ofSeconds(10));
+            for (int node = 0; node < 2; node++) cluster.crash(node);
+            for (int node = 0; node < 2; node++) cluster.start(node);
+        }
+        cluster.await(cluster.node(0).initialSync(ofMinutes(2)));
+
+        firewall.heal();
+        cluster.node(0).join(cluster.node(2).address().toString());
+        cluster.runFor(ofMinutes(2));
+
+        for (int node = 0; node < 6; node++) assertThat(map(node).asMap()).containsOnlyKeys("kept");
+        assertThat(nodesThatSetAside()).containsExactly(0, 1);
     }
 
     @Test
