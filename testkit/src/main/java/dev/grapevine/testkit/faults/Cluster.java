@@ -199,7 +199,7 @@ final class Cluster implements AutoCloseable {
                 settings.number(),
                 settings.ringOptions(),
                 settings.hasArbiter());
-        if (before != null && wouldRepeatGeneration(before)) sleep(0.002);
+        if (before != null && wouldRepeatGeneration(pod, before)) sleep(0.002);
         if (index == null) indexes.put(host, simulated.size());
         while (!tryBoot(pod, settings.defect(), index)) sleep(RESTART_BACKOFF);
         reserved.clear(host);
@@ -210,7 +210,8 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Peers cannot tell such a process from this one, which {@code docs/reference/limitations.md} lists as a limitation. */
-    private boolean wouldRepeatGeneration(Instance before) {
+    private boolean wouldRepeatGeneration(Pod pod, Instance before) {
+        if (pod.disk() != Pod.NO_DISK && pod.disk() == before.pod().disk()) return false;
         clocks.applyTo(host(before));
         return Objects.equals(lastGenerations.get(before.pod().host()), before.wallMillis());
     }
