@@ -59,6 +59,7 @@ final class FullReconciliation {
 
     private final class InitiatorSession {
         final Address peer;
+        final int id = ++lastSessionId;
         // From the peer, ABSENT where it has none. Keys that were new here are left out: nothing is left to reconcile.
         final Map<StateKey, Entry> received = new LinkedHashMap<>();
         final PullWindow window = new PullWindow(context.settings.intervalNanos());
@@ -98,6 +99,7 @@ final class FullReconciliation {
 
         final ChangedKeys changed = new ChangedKeys(); // since the comparison or the round began
         final Set<Long> digests = new LinkedHashSet<>(); // of the ids, whenever a comparison began with them
+        int id; // the initiator's, from its first request
         int sentCount;
         long[] missingIds = {}; // ids that the peer listed and this node lacks
 
@@ -127,6 +129,7 @@ final class FullReconciliation {
     private final Reconciler reconciler;
     private final LinkedHashMap<SessionKey, ResponderSession> responderSessions = new LinkedHashMap<>(); // in turn
     private @Nullable InitiatorSession initiatorSession;
+    private int lastSessionId;
     private boolean isMerging; // true while merging the peer's entries
     private long notBeforeNanos = Long.MIN_VALUE;
     private int failures; // of consecutive sessions
@@ -140,6 +143,7 @@ final class FullReconciliation {
         this.rounds = rounds;
         store = context.store;
         ids = store.ids;
+        lastSessionId = (int) context.sharedOrigin.hash(); // a response to an earlier process must not count
         StateSettings settings = context.settings;
         timeoutNanos = 4 * settings.intervalNanos() + settings.transferNanos(CHUNK_BYTES);
         reconciler = new Reconciler(ids, timeoutNanos, context.random);
@@ -240,12 +244,12 @@ final class FullReconciliation {
         keys.forEach(session.changed::remove);
         session.pulledNanos = context.nowNanos;
         session.deadlineNanos = fetchDeadlineNanos();
-        outbox.send(session.peer, new Fetch(session.exchange, scope, requestedIds, keys), true);
+        outbox.send(session.peer, new Fetch(session.exchange, session.id, scope, requestedIds, keys), true);
     }
 
     void onMessage(Address from, Entries entries) {
         InitiatorSession session = initiatorSession;
-        if (session == null || !session.peer.equals(from) || session.exchange != entries.exchange()) return;
+        if (session == null || !session.peer.equals(from) || session.id != entries.session()) return;
         session.deadlineNanos = fetchDeadlineNanos();
         isMerging = true;
         for (KeyedEntry item : entries.items()) {
@@ -285,7 +289,7 @@ final class FullReconciliation {
 
     void onMessage(Address from, Finished finished) {
         InitiatorSession session = initiatorSession;
-        if (session == null || !session.peer.equals(from) || session.exchange != finished.exchange()) return;
+        if (session == null || !session.peer.equals(from) || session.id != finished.session()) return;
         if (session.receivedCount != finished.sentCount()) return; // a batch was lost with its stream
         if (session.peerDigest.isEmpty())
             session.peerDigest = Arrays.stream(finished.digests()).findFirst();
@@ -396,7 +400,9 @@ final class FullReconciliation {
 
     void onMessage(Address from, Fetch fetch) {
         ResponderSession session = responderSessions.get(new SessionKey(from, fetch.exchange()));
-        if (session == null || fetch.scope() == Fetch.Scope.CHANGED && session.completed == null) return;
+        if (session == null) return;
+        if (session.completed == null ? fetch.scope() == Fetch.Scope.CHANGED : session.id != fetch.session()) return;
+        session.id = fetch.session();
         // A node initiates one session at a time, so it has abandoned any other that it fetched from.
         responderSessions
                 .entrySet()
@@ -465,7 +471,7 @@ final class FullReconciliation {
             nextKeepaliveNanos = context.nowNanos + KEEPALIVE_INTERVALS * context.settings.intervalNanos();
             responderSessions.forEach((key, session) -> {
                 if (!session.isAwaited()) return;
-                outbox.sendBulk(key.peer(), new Entries(key.exchange(), List.of(), false), true);
+                outbox.sendBulk(key.peer(), new Entries(session.id, List.of(), false), true);
                 nextKeepaliveNanos += context.settings.transferNanos(BYTES_PER_KEEPALIVE);
             });
         }
@@ -482,7 +488,7 @@ final class FullReconciliation {
         if (!unsent.isEmpty()) {
             List<KeyedEntry> items = nextBatch(session, unsent);
             boolean awaitsPull = !unsent.isEmpty() && session.creditBytes <= 0;
-            outbox.sendBulk(key.peer(), new Entries(key.exchange(), items, awaitsPull), true);
+            outbox.sendBulk(key.peer(), new Entries(session.id, items, awaitsPull), true);
             // Gossip may take half of the limit.
             repaidNanos = context.nowNanos + 2 * (outbox.budget.availableAtNanos(1) - context.nowNanos);
             return true;
@@ -492,7 +498,7 @@ final class FullReconciliation {
         outbox.send(
                 key.peer(),
                 new Finished(
-                        key.exchange(),
+                        session.id,
                         session.sentCount,
                         session.missingIds,
                         completed,

@@ -173,11 +173,12 @@ public sealed interface StateMessage extends Encodable {
     /**
      * The initiator's request for the differing entries, to be followed by the responder's progress.
      *
-     * @param exchange the session's number, {@code 0..255}
+     * @param exchange the number of the comparison, {@code 0..255}
+     * @param session the id that the responses repeat. Unlike that number, it differs from those of earlier processes
      * @param ids of entries
      * @param keys further keys whose current entries it needs
      */
-    record Fetch(int exchange, Scope scope, long[] ids, List<StateKey> keys) implements StateMessage {
+    record Fetch(int exchange, int session, Scope scope, long[] ids, List<StateKey> keys) implements StateMessage {
         /** The entries that the initiator needs besides the keys. */
         public enum Scope {
             /** Those with the ids. */
@@ -196,7 +197,7 @@ public sealed interface StateMessage extends Encodable {
      *
      * @param awaitsPull whether the sender has more, and waits for {@link PullEntries}
      */
-    record Entries(int exchange, List<KeyedEntry> items, boolean awaitsPull) implements StateMessage {}
+    record Entries(int session, List<KeyedEntry> items, boolean awaitsPull) implements StateMessage {}
 
     /** Asks for about {@code maxBytes} of further {@link Entries}; 0 is a keepalive. */
     record PullEntries(int exchange, int maxBytes) implements StateMessage {}
@@ -211,7 +212,7 @@ public sealed interface StateMessage extends Encodable {
      * @param digests of the sender's sets of ids that this session has compared, and whose changes it has sent; optional
      */
     record Finished(
-            int exchange,
+            int session,
             int sentCount,
             long[] missingIds,
             VersionVector completed,
@@ -227,7 +228,7 @@ public sealed interface StateMessage extends Encodable {
 
         private Finished visitBody(Fields f) {
             return new Finished(
-                    f.u8(exchange),
+                    f.i32(session),
                     f.varint(sentCount, 0, Integer.MAX_VALUE),
                     f.ids(missingIds, Integer.MAX_VALUE),
                     completed.visitFields(f),
@@ -267,7 +268,7 @@ public sealed interface StateMessage extends Encodable {
                 new Delta(List.of(), false),
                 new Watch(0, 0, List.of(), 0, new byte[0], false, false),
                 new Comparison(new ReconcileMessage.Want(0, 0, 0)),
-                new Fetch(0, Fetch.Scope.LISTED, new long[0], List.of()),
+                new Fetch(0, 0, Fetch.Scope.LISTED, new long[0], List.of()),
                 new Entries(0, List.of(), false),
                 new Finished(0, 0, new long[0], VersionVector.EMPTY, VersionVector.EMPTY, new long[0]),
                 new Pull(1, 0, 0, List.of()),
@@ -323,14 +324,15 @@ public sealed interface StateMessage extends Encodable {
                         f.flag(reply),
                         f.flag(isRetry));
             case Comparison(ReconcileMessage inner) -> new Comparison(inner.visitFields(f));
-            case Fetch(int exchange, Fetch.Scope scope, long[] ids, List<StateKey> keys) ->
+            case Fetch(int exchange, int session, Fetch.Scope scope, long[] ids, List<StateKey> keys) ->
                 new Fetch(
                         f.u8(exchange),
+                        f.i32(session),
                         f.enumValue(scope, Fetch.SCOPES),
                         f.ids(ids, Integer.MAX_VALUE),
                         f.list(keys, Integer.MAX_VALUE, 3, StateKey.PROTOTYPE, StateKey::visitFields));
-            case Entries(int exchange, List<KeyedEntry> items, boolean awaitsPull) ->
-                new Entries(f.u8(exchange), entries(items, f), f.flag(awaitsPull));
+            case Entries(int session, List<KeyedEntry> items, boolean awaitsPull) ->
+                new Entries(f.i32(session), entries(items, f), f.flag(awaitsPull));
             case PullEntries(int exchange, int maxBytes) ->
                 new PullEntries(f.u8(exchange), f.varint(maxBytes, 0, Integer.MAX_VALUE));
             case Finished finished -> finished.visitBody(f);

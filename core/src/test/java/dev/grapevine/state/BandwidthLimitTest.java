@@ -102,7 +102,7 @@ class BandwidthLimitTest {
     void aReconciliationDoesNotStarvePulls() {
         for (int i = 0; i < 100; i++) node.put("k" + i, 1_000);
         node.receive(1, new Comparison(new ReconcileMessage.Compare(1, 0, 0, new byte[12])));
-        node.receive(1, new StateMessage.Fetch(1, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
+        node.receive(1, new StateMessage.Fetch(1, 1, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
         node.receive(1, new StateMessage.PullEntries(1, PullWindow.MAX_BYTES));
         node.receive(2, new Pull(1, PullWindow.MAX_BYTES, 0, node.own(0)));
         node.runFor(25 * INTERVAL);

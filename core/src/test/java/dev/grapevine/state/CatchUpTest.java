@@ -85,7 +85,7 @@ class CatchUpTest {
         for (int i = 0; i < 3; i++)
             store.put(owner, StateKey.nodeState("n2", "k" + i), null, Value.of(new byte[10_000]), 0);
         node.receive(1, new StateMessage.Comparison(new ReconcileMessage.Compare(1, 0, 0, new byte[12])));
-        node.receive(1, new Fetch(1, Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
+        node.receive(1, new Fetch(1, 1, Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
         store.detach(owner);
         node.receive(1, new StateMessage.PullEntries(1, 100_000));
         node.runFor(1);

@@ -31,8 +31,12 @@ final class DrivenReplica implements ProtocolContext {
     private long nowNanos;
 
     DrivenReplica(long bytesPerSecond) {
+        this(bytesPerSecond, 1000);
+    }
+
+    DrivenReplica(long bytesPerSecond, long generation) {
         var settings = new StateSettings(INTERVAL, 100_000 * INTERVAL, bytesPerSecond);
-        replica = new StateReplica("n0", 1000, settings, Members.random(1), Stores.empty());
+        replica = new StateReplica("n0", generation, settings, Members.random(1), Stores.empty());
         setPeers(Members.member(1), Members.member(2), Members.member(3));
     }
 

@@ -119,10 +119,10 @@ class ExchangeRulesTest {
 
     @Test
     void aReconciliationOutlastsItsTimeoutWhileAMessageIsArriving() {
-        int exchange = reconcileUntilFetch();
+        int session = reconcileUntilFetch();
         node.isReceiving = true;
         node.runFor(100 * INTERVAL);
-        node.receive(1, new StateMessage.Entries(exchange, List.of(), true));
+        node.receive(1, new StateMessage.Entries(session, List.of(), true));
         assertThat(node.sent(StateMessage.PullEntries.class)).hasSize(1);
     }
 
@@ -167,7 +167,7 @@ class ExchangeRulesTest {
         node.missTombstones();
         int exchange = node.sent(Comparison.class).getFirst().message().exchange();
         node.receive(1, new Comparison(new ReconcileMessage.StatusReply(exchange, ReconcileMessage.Status.FEW)));
-        return exchange;
+        return node.sent(StateMessage.Fetch.class).getFirst().session();
     }
 
     @Test
@@ -193,18 +193,18 @@ class ExchangeRulesTest {
 
     @Test
     void aMemberThatIsReapedAndReturnsDuringAReconciliationIsFetchedAgain() {
-        int exchange = reconcileUntilFetch();
+        int session = reconcileUntilFetch();
         Origin owner = new Origin("n2", 1000, false);
         StateKey key = StateKey.nodeState("n2", "k");
         StateStore peer = Stores.empty();
         peer.put(owner, key, null, Value.of(new byte[1]), 0);
-        node.receive(1, new StateMessage.Entries(exchange, List.of(new KeyedEntry(key, peer.entryOf(key))), false));
+        node.receive(1, new StateMessage.Entries(session, List.of(new KeyedEntry(key, peer.entryOf(key))), false));
         node.setPeers(Members.member(1));
         node.setPeers(Members.member(1), Members.member(2));
 
         VersionVector completed = peer.entryOf(key).context();
         node.receive(
-                1, new StateMessage.Finished(exchange, 1, new long[0], completed, VersionVector.EMPTY, new long[0]));
+                1, new StateMessage.Finished(session, 1, new long[0], completed, VersionVector.EMPTY, new long[0]));
 
         assertThat(node.replica.store().entryOf(key).isAbsent()).isTrue();
         assertThat(node.replica.store().isCompleted(owner, 1)).isFalse();
@@ -216,7 +216,9 @@ class ExchangeRulesTest {
         for (int exchange = 1; exchange <= 2; exchange++) {
             node.receive(1, new Comparison(new ReconcileMessage.Compare(exchange, 0, 0, new byte[12])));
             node.receive(
-                    1, new StateMessage.Fetch(exchange, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
+                    1,
+                    new StateMessage.Fetch(
+                            exchange, exchange, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of()));
         }
         node.receive(1, new StateMessage.PullEntries(1, PullWindow.MAX_BYTES));
         assertThat(node.sent(StateMessage.Entries.class)).isEmpty();

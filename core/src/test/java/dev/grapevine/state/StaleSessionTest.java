@@ -9,6 +9,7 @@ import dev.grapevine.state.StateMessage.Entries;
 import dev.grapevine.state.StateMessage.Fetch;
 import dev.grapevine.state.StateMessage.Finished;
 import dev.grapevine.state.StateMessage.PullEntries;
+import dev.grapevine.state.reconcile.ReconcileMessage.Compare;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -65,6 +66,42 @@ class StaleSessionTest {
         start(restarted); // with the same exchange number
 
         run(restarted, responder, deliver(same, restarted));
+
+        assertNothingIsLost(restarted);
+    }
+
+    /** The new process has less than its predecessor, so the response leaves out entries that it needs. */
+    @Test
+    void theEntriesForOneProcessReachTheNextAfterItsOwnComparison() {
+        DrivenReplica responder = withWrites(50);
+        DrivenReplica predecessor = withWrites(5);
+        List<StateMessage> late = deliver(compare(predecessor, responder, start(predecessor)), responder);
+        DrivenReplica restarted = nextProcess();
+        compare(restarted, responder, start(restarted)); // with the same exchange number
+
+        deliver(late, restarted);
+
+        assertNothingIsLost(restarted);
+    }
+
+    @Test
+    void theFetchesOfTwoProcessesReachOneSessionThatWaitsForBandwidth() {
+        DrivenReplica responder = new DrivenReplica(10_000);
+        addWrites(responder, 5);
+        DrivenReplica predecessor = withWrites(5);
+        List<StateMessage> late = compare(predecessor, responder, start(predecessor));
+        DrivenReplica restarted = nextProcess();
+        addWrites(restarted, 5);
+        List<StateMessage> fetch = compare(restarted, responder, start(restarted));
+        addWrites(responder, 6);
+        responder.put("large", 30_000);
+        responder.receive(2, new Comparison(new Compare(1, 0, 0, new byte[12])));
+        responder.receive(2, new Fetch(1, 1, Fetch.Scope.ALL_OTHERS, new long[0], List.of())); // uses up the budget
+
+        deliver(late, responder);
+        deliver(fetch, responder);
+        responder.runFor(50 * INTERVAL);
+        deliver(responses(responder), restarted);
 
         assertNothingIsLost(restarted);
     }
@@ -153,6 +190,10 @@ class StaleSessionTest {
         return node;
     }
 
+    private static DrivenReplica nextProcess() {
+        return new DrivenReplica(StateSettings.UNLIMITED, 1001);
+    }
+
     private static void addWrites(DrivenReplica node, int upTo) {
         StateStore store = node.replica.store();
         for (int version = 1; version <= upTo; version++) store.merge(key(version), write(version));
@@ -181,9 +222,15 @@ class StaleSessionTest {
         for (StateMessage message : messages) {
             to.receive(1, message);
             to.runFor(1);
-            for (var type : List.of(Comparison.class, Fetch.class, Entries.class, PullEntries.class, Finished.class))
-                sent.addAll(to.sent(type));
+            sent.addAll(responses(to));
         }
+        return sent;
+    }
+
+    private static List<StateMessage> responses(DrivenReplica node) {
+        List<StateMessage> sent = new ArrayList<>();
+        for (var type : List.of(Comparison.class, Fetch.class, Entries.class, PullEntries.class, Finished.class))
+            sent.addAll(node.sent(type));
         return sent;
     }
 }

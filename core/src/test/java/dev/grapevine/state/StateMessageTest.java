@@ -76,6 +76,7 @@ public class StateMessageTest {
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
                 new StateMessage.Fetch(
                         7,
+                        -7,
                         StateMessage.Fetch.Scope.ALL_OTHERS,
                         new long[] {1, (1L << 48) - 2},
                         List.of(nodeStateKey, shared)),

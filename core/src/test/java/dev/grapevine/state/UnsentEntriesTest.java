@@ -26,7 +26,7 @@ class UnsentEntriesTest {
     private void fetch() {
         node.put(LARGE.name(), PullWindow.MIN_BYTES);
         node.receive(1, new Comparison(new ReconcileMessage.Compare(1, 0, 0, new byte[12])));
-        node.receive(1, new StateMessage.Fetch(1, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of(LARGE)));
+        node.receive(1, new StateMessage.Fetch(1, 1, StateMessage.Fetch.Scope.ALL_OTHERS, new long[0], List.of(LARGE)));
     }
 
     private List<KeyedEntry> pull(int bytes) {
