@@ -40,7 +40,7 @@ final class FlapDamper {
     private final ArrayDeque<Long> refutations = new ArrayDeque<>();
     private final LinkedHashMap<String, Long> unreachable = new LinkedHashMap<>(); // name to time, latest last
     private boolean quarantined;
-    private boolean isListedAsLive; // the quarantine began after a refutation, and has not kept this node out yet
+    private boolean isListedAsLive; // this node's latest record is newer than the claims that it has failed
     private long quarantinedNanos;
     private int relapses;
     private long claimedIncarnation;
@@ -82,10 +82,15 @@ final class FlapDamper {
         if (!quarantined) isListedAsLive = suppressesRefutation(currentIncarnation, Status.FAILED);
     }
 
+    /** Records that this node has gossiped a newer record, as it must for new tags. The others take that for its return. */
+    void onAnnounced() {
+        isListedAsLive = true;
+    }
+
     /**
      * Ends the quarantine, and returns true, once the node has been healthy for the hold-down time, which doubles with
-     * each quarantine. It ends immediately if the cause turns out to be a partition, or if the node has recovered before
-     * it was out, since it would otherwise cause one more failure itself.
+     * each quarantine. It ends immediately if the cause turns out to be a partition, or if the node is listed as live and
+     * not overloaded, since it would otherwise cause one more failure itself.
      */
     boolean tryRelease() {
         if (!quarantined) return false;

@@ -72,6 +72,7 @@ final class LocalMember {
         Invariant.check(self.generation() >= before.generation(), "a member's own generation never decreases");
         memberUpdates.replace(context.self, self);
         context.disseminate(new Update.Alive(self, 0));
+        context.flapDamper.onAnnounced();
         if (before.generation() != self.generation() || !before.address().equals(self.address()))
             context.publish(new MembershipEvent.SelfChanged(self, before));
     }

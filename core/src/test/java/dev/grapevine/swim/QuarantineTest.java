@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a node that is declared failed again and again stays out of the cluster, and for how long. */
 @Tag("mutation")
@@ -65,6 +66,19 @@ class QuarantineTest {
         flapWithLateRefutations(2);
         claim(Status.FAILED);
         assertThat(timeUntilItRefutes()).isGreaterThanOrEqualTo(HOLD_DOWN);
+    }
+
+    /** The others take any newer record for a return. The node must not go on reporting that it is out. */
+    @ParameterizedTest(name = "with a new generation: {0}")
+    @ValueSource(booleans = {true, false})
+    void aQuarantineEndsWhenTheNodeHasToAnnounceAChange(boolean isNewGeneration) {
+        for (int flap = 0; flap < FLAPS; flap++) pauseAndGetDeclaredFailed(INTERVAL);
+        assertThat(node.membership.isQuarantined()).isTrue();
+
+        node.handle(isNewGeneration ? new Input.NewGeneration() : new Input.SetRings(List.of()));
+        node.runFor(INTERVAL);
+
+        assertThat(node.membership.isQuarantined()).isFalse();
     }
 
     private void claim(Status status) {
