@@ -276,19 +276,31 @@ final class HealthInvariants {
                     && at < instance.stoppedAt()
                     && history.lastHealthy(at) > 0
                     && history.disturbances(0, at).stream()
-                            .allMatch(fault -> fault.cause() == Cause.START
-                                    || fault.cause() == Cause.LEAVE
-                                    || history.setup().hasFullListing() && fault.to() < at - AFTERMATH)
+                            .allMatch(fault ->
+                                    isRoutine(fault) || history.setup().hasFullListing() && fault.to() < at - AFTERMATH)
                     && Quorums.hasArbiter(history, at)
                     && !ColdStarts.affected(history, at - AFTERMATH, at);
             if (isOrdinary)
                 checks.require(
-                        kinds.isEmpty(),
+                        kinds.isEmpty() || WITHOUT_RING.containsAll(kinds) && wasStoppedByFault(history, at),
                         at,
                         instance.toString(),
                         () -> instance + " reports " + kinds + ": "
                                 + alarms.fact().messages());
         }
+    }
+
+    private static boolean isRoutine(Disturbance disturbance) {
+        return disturbance.cause() == Cause.START || disturbance.cause() == Cause.LEAVE;
+    }
+
+    /** Whether a ring may stay stopped for so long after the fault is for every-key-owned to judge. */
+    private static boolean wasStoppedByFault(History history, double at) {
+        return RingInvariants.leased(history).stream()
+                .flatMap(key -> Tenure.gaps(key.tenures(), history.now()).stream())
+                .filter(gap -> gap.from() <= at && gap.to() > at - AFTERMATH)
+                .flatMap(gap -> history.disturbances(gap.from() - DETECTION, at).stream())
+                .anyMatch(disturbance -> !isRoutine(disturbance));
     }
 
     /** A pod that takes long to restart stays listed, so the others cannot know that they are not cut off from it. */

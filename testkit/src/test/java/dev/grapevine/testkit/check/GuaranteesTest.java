@@ -344,6 +344,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** While the arbiter is being rolled out, the only voter leaves behind a partition. The ring stays stopped, and says so. */
+    @Test
+    void theReportOfARingThatHasLostItsMajorityIsNoFalseAlarm() {
+        var report = new Checker()
+                .replay(
+                        "seed=1799507175444 members=1 rate-limits kubernetes add-arbiter(4.82,1,3) partition(7.813,9.365,4)");
+        report.assertPassed();
+        assertThat(report.excuses().get("lost-majority")).isPositive();
+    }
+
     /** After the last member has left, one with another arbiter starts the ring, is cut off, and is removed unseen. */
     @Test
     void aRingWaitsForAMemberThatMayRunItWithAnotherArbiter() {
