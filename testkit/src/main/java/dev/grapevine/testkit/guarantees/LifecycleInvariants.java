@@ -315,9 +315,9 @@ final class LifecycleInvariants {
         check.accept("the heap", Lifecycle.Idle::heapBytes);
         // Jobs run on at night, and the cost of a run depends on how many members compete for it.
         if (history.setup().workloads().contains("jobs")) return;
-        // A path whose defect has come to light is relayed or probed from then on.
+        // A defective path costs more if it is relayed, and less if its TCP exchanges never get going.
         if (last.stream().mapToInt(Lifecycle.Idle::defectivePaths).sum()
-                > first.stream().mapToInt(Lifecycle.Idle::defectivePaths).sum()) return;
+                != first.stream().mapToInt(Lifecycle.Idle::defectivePaths).sum()) return;
         // A node whose clock is ahead takes the next checkpoint to be due, and keeps asking the others for the time.
         if (last.stream().anyMatch(Lifecycle.Idle::hasWrongClock)) return;
         check.accept("the traffic", Lifecycle.Idle::bytesPerSecond);

@@ -344,6 +344,16 @@ class GuaranteesTest {
                 .assertPassed();
     }
 
+    /** The node whose TCP is dropped is replaced. The two then send as much as any healthy pair, which is a fifth more. */
+    @Test
+    void theTrafficOfARepairedPathIsNoGrowth() {
+        new Checker()
+                .replay(
+                        "seed=1799510972330 members=2 rpc shared-machines kubernetes long-cold-start arbiter short-grace-period"
+                                + " no-ring-size tcp-dropped reordering quiet-nights stop(0,3.402,1) settle(0,0,0)")
+                .assertPassed();
+    }
+
     /** While the arbiter is being rolled out, the only voter leaves behind a partition. The ring stays stopped, and says so. */
     @Test
     void theReportOfARingThatHasLostItsMajorityIsNoFalseAlarm() {
