@@ -15,6 +15,8 @@ import dev.grapevine.transport.TransportMode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.ServerSocket;
@@ -263,6 +265,25 @@ class DoctorCommandIT {
     void nothingListens() {
         Result result = doctor("127.0.0.1:9").hasProblems("udp unreachable", "tcp unreachable");
         assertThat(result.checksThatAre("ok")).isEmpty();
+    }
+
+    /** The doctor may get the port of a member that has just stopped, and with it the packets that were meant for that. */
+    @Test
+    void aStrayDatagramIsNoResponse() throws IOException {
+        try (DatagramSocket silent = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+                DatagramSocket stranger = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+            Thread.startVirtualThread(() -> {
+                try {
+                    DatagramPacket request = new DatagramPacket(new byte[2048], 2048);
+                    silent.receive(request);
+                    stranger.send(new DatagramPacket(new byte[20], 20, request.getSocketAddress()));
+                } catch (IOException closed) {
+                    // by the test
+                }
+            });
+            assertThat(doctor("127.0.0.1:" + silent.getLocalPort()).checksThatAre("ok"))
+                    .doesNotContain("udp");
+        }
     }
 
     @Test

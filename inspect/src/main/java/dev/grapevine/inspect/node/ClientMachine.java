@@ -120,9 +120,12 @@ final class ClientMachine implements Machine, TransportHost {
     /** Notes the signs of life that the transport does not pass on. Returns the request that the input is about. */
     private @Nullable Pending observe(Input input) {
         for (Pending request : pending) {
+            // A host with several addresses may reply from another one, so only the port tells a reply from a stray
+            // packet.
             boolean hasBytes = request.ask.overTcp()
                     ? input instanceof Input.StreamBytes bytes && bytes.stream() == request.stream
-                    : input instanceof Input.Datagram;
+                    : input instanceof Input.Datagram datagram
+                            && datagram.from().port() == request.ask.to().port();
             request.isConnected |= input instanceof Input.StreamConnected(long stream) && stream == request.stream;
             request.hasBytes |= hasBytes;
             if (hasBytes && !request.ask.isDiagnostic()) request.deadlineNanos = nowNanos + request.ask.silenceNanos();
@@ -174,6 +177,7 @@ final class ClientMachine implements Machine, TransportHost {
 
     private void complete(Pending request, byte @Nullable [] response, @Nullable CloseReason closeReason) {
         pending.remove(request);
+        request.hasBytes |= response != null;
         if (request.hasBytes) shortenTimeouts();
         Record report = null;
         ManagementException refusal = null;
