@@ -8,13 +8,15 @@ import dev.grapevine.core.Limits;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Membership.Input;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** When a node that is declared failed again and again stays out of the cluster, and for how long. */
 @Tag("mutation")
@@ -69,16 +71,23 @@ class QuarantineTest {
     }
 
     /** The others take any newer record for a return. The node must not go on reporting that it is out. */
-    @ParameterizedTest(name = "with a new generation: {0}")
-    @ValueSource(booleans = {true, false})
-    void aQuarantineEndsWhenTheNodeHasToAnnounceAChange(boolean isNewGeneration) {
+    @ParameterizedTest
+    @MethodSource("changes")
+    void aQuarantineEndsWhenTheNodeHasToAnnounceAChange(Input change) {
         for (int flap = 0; flap < FLAPS; flap++) pauseAndGetDeclaredFailed(INTERVAL);
         assertThat(node.membership.isQuarantined()).isTrue();
 
-        node.handle(isNewGeneration ? new Input.NewGeneration() : new Input.SetRings(List.of()));
+        node.handle(change);
         node.runFor(INTERVAL);
 
         assertThat(node.membership.isQuarantined()).isFalse();
+    }
+
+    static List<Input> changes() {
+        return List.of(
+                new Input.NewGeneration(),
+                new Input.SetRings(List.of()),
+                new Input.CommandReceived(new MemberCommand.SetTags(Tags.of(Map.of("a", "b")))));
     }
 
     private void claim(Status status) {
