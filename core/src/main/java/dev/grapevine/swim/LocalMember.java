@@ -196,6 +196,7 @@ final class LocalMember {
      */
     boolean checkAdmitted(Member member) {
         if (!isAdmissionOfSelf(member)) return false;
+        context.hasTable = true;
         onAdmitted(member.generation());
         return true;
     }

@@ -53,6 +53,8 @@ final class MembershipContext {
     long changedNanos;
     /** When this node last sent a join to a seed. */
     long lastJoinNanos = Long.MIN_VALUE / 2;
+    /** Whether this node has got the member table from a seed, or has founded a cluster by admitting its first peer. */
+    boolean hasTable;
     /** Digest of other state, compared along with the table's. */
     int extraDigest;
 
@@ -100,6 +102,14 @@ final class MembershipContext {
      */
     boolean needsAgreement() {
         return !settings.partialView();
+    }
+
+    /**
+     * Returns whether this node must join also through seeds that it knows as members. A seed can find a restarted node
+     * with a probe, which brings no member table.
+     */
+    boolean lacksTable() {
+        return !hasTable && needsAgreement();
     }
 
     /** Sends a join to a seed; {@code udpFailed} if several earlier attempts got no response. */

@@ -190,7 +190,7 @@ final class ProvidedSeeds {
         List<SeedName> joinedNames = new ArrayList<>(); // they may have further addresses by now
         seeds.forEach((name, addresses) -> {
             if (isUnjoined(addresses)) unjoined.add(name);
-            else if (name.needsResolving()) joinedNames.add(name);
+            else if (name.needsResolving() || context.lacksTable()) joinedNames.add(name);
         });
         List<SeedName> chosen = sample(unjoined, maxContacts());
         chosen.addAll(sample(joinedNames, maxContacts() - chosen.size()));
@@ -216,7 +216,7 @@ final class ProvidedSeeds {
 
     private void contact(List<Address> addresses) {
         List<Address> unjoined = new ArrayList<>(addresses);
-        unjoined.removeIf(this::isJoined);
+        unjoined.removeIf(context.lacksTable() ? this::isOwn : this::isJoined);
         for (Address address : sample(unjoined, maxContacts()))
             context.contactSeed(address, 0, attempts >= SeedList.FAST_ATTEMPTS);
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
  *
  * <p>A host name stands for all its addresses, which may change, so it is resolved repeatedly. A join goes to every
- * address that has no known live member. So two clusters that formed separately behind one name merge, even if the name
- * also resolves to this node.
+ * address until this node has been admitted, and then to those that have no known live member. So two clusters that
+ * formed separately behind one name merge, even if the name also resolves to this node.
  */
 final class SeedList {
     private static final class Seed {
@@ -334,12 +334,19 @@ final class SeedList {
     }
 
     private void contact(Seed seed) {
-        List<Address> unjoined = unjoinedAddresses(seed);
+        List<Address> unjoined = context.lacksTable() ? addressesOfOthers(seed) : unjoinedAddresses(seed);
         for (int contacted = 0; contacted < MAX_CONTACTS && !unjoined.isEmpty(); contacted++) {
             int index = unjoined.size() <= MAX_CONTACTS - contacted ? 0 : context.random.nextInt(unjoined.size());
             Address address = unjoined.remove(index);
             context.contactSeed(address, seed.receiver, seed.attempts >= FAST_ATTEMPTS);
         }
+    }
+
+    private List<Address> addressesOfOthers(Seed seed) {
+        return seed.addresses.stream()
+                .filter(address -> !context.self.member.hasAddress(address))
+                .distinct()
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     /** Returns the seed's addresses that have no known live member. */

@@ -943,7 +943,7 @@ class MembershipTest {
                 .isEmpty();
         assertThat(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))))
                 .anyMatch(Effect.SendByStream.class::isInstance);
-        addMembers(5);
+        receive(5, new Message.Announce(0, 0, 0, Message.Announce.Kind.JOINED, List.of(member(0)), List.of(member(5))));
         List<Effect> effectsAfterJoin =
                 new ArrayList<>(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))));
         for (long end = now + 60 * SECOND; now < end; ) ackAllExcept(99, 99, effectsAfterJoin);

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How long a node waits for its seeds, and when it contacts those that a provider lists. */
 @Tag("mutation")
@@ -34,6 +36,12 @@ class SeedDiscoveryTest {
     private void resolveTo(int... ids) {
         node.handle(new Input.Resolved(
                 HOST, PORT, IntStream.of(ids).mapToObj(Members::address).toList()));
+    }
+
+    private void admitThrough(int seed) {
+        node.receive(
+                address(seed),
+                new Message.Announce(0, 0, 0, Message.Announce.Kind.JOINED, List.of(member(0)), List.of(member(seed))));
     }
 
     private boolean isAwaitingSeeds() {
@@ -60,9 +68,25 @@ class SeedDiscoveryTest {
         assertThat(isAwaitingSeeds()).isTrue();
     }
 
+    /** The seed probes failed members, and so may find a restarted one before that has sent its first join. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNodeThatKnowsItsSeedStillJoinsUntilItHasTheMemberTable(boolean isProvided) {
+        node.learnOf(member(1));
+        if (isProvided) node.command(provide(address(1).toString()));
+        else join(1);
+        node.runFor(LAN.seedRetryNanos());
+        assertThat(node.sentTo(address(1), Message.Join.class)).hasSizeGreaterThan(1);
+
+        admitThrough(1);
+        node.effects.clear();
+        node.runFor(2 * LAN.seedRetryNanos());
+        assertThat(node.sentTo(address(1), Message.Join.class)).isEmpty();
+    }
+
     @Test
     void aProvidedNameIsResolvedAgainAlthoughAllItsAddressesAreMembers() {
-        node.learnOf(member(1));
+        admitThrough(1);
         node.command(provide(HOST));
         resolveTo(1);
         node.effects.clear();
