@@ -12,8 +12,10 @@ import dev.grapevine.testkit.history.Invariant;
 import dev.grapevine.testkit.history.Workload;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -118,6 +120,35 @@ class CheckerTest {
                 .workload("bank", () -> opensRing)
                 .replay("seed=3 members=1 bank three-voters")
                 .assertPassed();
+    }
+
+    /** A leaving node may set its state aside a moment before it exits, and only its health tells of that. */
+    @Test
+    void aNodeIsSampledAtTheMomentOfItsExit() {
+        Map<Instance, Double> lastSamples = new HashMap<>();
+        Workload sampler = new Workload() {
+            @Override
+            public void step(Instance instance) {}
+
+            @Override
+            public void sample(Instance instance) {
+                lastSamples.put(instance, instance.history().now());
+            }
+        };
+        List<Double> unsampledSeconds = new ArrayList<>();
+        Invariant collect = new Invariant(
+                "collect",
+                (history, checks) -> lastSamples.forEach((instance, at) -> {
+                    if (instance.endedAt() < history.now() - 1) unsampledSeconds.add(instance.endedAt() - at);
+                }));
+
+        new Checker()
+                .workload("sampler", () -> sampler)
+                .invariant(collect)
+                .replay("seed=3 members=3 sampler rollout(1,1,1)")
+                .assertPassed();
+
+        assertThat(unsampledSeconds).isNotEmpty().containsOnly(0.0);
     }
 
     @Test

@@ -161,21 +161,6 @@ class GuaranteesTest {
         assertThat(report.excuses().get("set-aside")).isPositive();
     }
 
-    /** A node that is leaving meets the rest after too long a partition, sets its state aside, and exits 60 ms later. */
-    @Test
-    @Tag("slow")
-    void whatANodeReportsJustBeforeItExitsCounts() {
-        var report = new Checker()
-                .replay(
-                        "seed=1799457170197 members=4 counters sessions sets address-reuse long-cold-start"
-                                + " short-separation custom-times slow-replication endless-load relayed-partition(0,1,1)"
-                                + " relayed-partition(9.933,0.002,2) settle(0,0,0) relayed-partition(0.796,1,4)"
-                                + " relayed-partition(13.127,1,5) relayed-partition(16.987,1,6) relayed-partition(0.175,1,7)"
-                                + " relayed-partition(0.959,1,8) relayed-partition(23.024,0.43,9) relayed-partition(13.99,1,10)");
-        report.assertPassed();
-        assertThat(report.excuses().get("set-aside")).isPositive();
-    }
-
     /** Each of 27 nodes makes a last write as all are stopped, and 18 of those go to a map with room for 12. */
     @Test
     @Tag("nightly")
@@ -426,7 +411,7 @@ class GuaranteesTest {
     void aMessageThatWaitedForANewGenerationBelongsToThat() {
         var report = new Checker()
                 .replay(
-                        "seed=1799151057233 members=3 ledger topics shared-machines staggered-start kubernetes early-reaping short-separation arbiter short-grace-period no-ring-size encryption-key reordering sidecars disconnected-pair flat-tree-members=2 return-group=2 members-per-summary=3 all-to-all-sync-members=2 history-kibibytes=8 counter-runs=2 counters-per-compaction=2 ended-set-siblings=2 writes-per-input=2 buffered-ranges=3 listed-buckets=2 reconciliation-sessions=2 forwarded-watches=3 batches-in-flight=2 batches-ahead=33 gap-batches=3 running-queries=2 renewals-per-batch=2 queued-changes=3 settle(0,0,0) loss(0.234,42.148,2) crash(0.001,1.433,3) crash(2.753,39.395,4) slow-arbiter(10.967,90.262,5) one-way(27.57,0.771,6)");
+                        "seed=1799151057233 members=3 ledger topics shared-machines staggered-start kubernetes early-reaping short-separation arbiter short-grace-period no-ring-size encryption-key reordering sidecars disconnected-pair flat-tree-members=2 return-group=2 members-per-summary=3 all-to-all-sync-members=2 history-kibibytes=8 counter-runs=2 counters-per-compaction=2 ended-set-siblings=2 writes-per-input=2 buffered-ranges=3 listed-buckets=2 reconciliation-sessions=2 forwarded-watches=3 batches-in-flight=2 batches-ahead=33 gap-batches=3 running-queries=2 renewals-per-batch=2 queued-changes=3 settle(0,0,0) loss(0.234,42.148,2) crash(0.001,1.433,3) crash(2.367,41.115,4) slow-arbiter(12.131,90.289,5) one-way(26.888,3.887,6)");
         report.assertPassed();
         assertThat(report.excuses().get("set-aside")).isPositive();
     }
