@@ -83,6 +83,9 @@ public interface Protocol<M extends Encodable, C> {
          */
         record Broadcast<M>(M message) implements Effect<M> {}
 
+        /** Make all protocols run anti-entropy with a peer, as if its digest had differed. */
+        record RunAntiEntropy<M>(Address peer) implements Effect<M> {}
+
         /** Give this node a new generation, as if it had restarted. */
         record NewGeneration<M>() implements Effect<M> {}
 

@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects when this node has caught up with the cluster. It asks a few members for the sequence ranges of all their
- * protocols and waits until the local protocols contain them. At least one of those members must be <em>in sync</em>,
- * that is, have completed this procedure itself: other newcomers may have nothing yet.
+ * protocols and waits until the local protocols contain them; while none arrive, it starts anti-entropy. At least one
+ * of those members must be <em>in sync</em>, that is, have completed this procedure itself: other newcomers may have
+ * nothing yet.
  *
  * <p>At a cold start nobody is in sync. A node then needs the data of every live member, and no sign of an older
  * cluster: no seed is still awaited, nobody knows of an in-sync member that may return, and most members have responded.
@@ -310,13 +311,17 @@ public final class InitialSync implements Protocol<SyncMessage, SyncCommand> {
                 if (!hasResponded(peer) && unanswered.size() < context.limits().get(Limit.ALL_TO_ALL_SYNC_MEMBERS))
                     unanswered.add(peer);
             asked.clear();
+            List<Address> stalled = new ArrayList<>();
             for (Wait wait : waits)
                 wait.targets.forEach((peer, target) -> {
                     boolean mayBeOutdated = target.knowsInSyncMember && inSyncMembers.isEmpty();
                     // A response lists all origins, and tells nothing new while the missing ones arrive.
                     boolean isStalled = !target.missing.removeIf(contains) && !target.missing.isEmpty();
+                    if (isStalled) stalled.add(peer);
                     if (isStalled || mayBeOutdated) ask(peer, effects);
                 });
+            // Probes would reveal the difference too, but those of a starved node are many seconds apart.
+            if (!stalled.isEmpty()) effects.add(new Effect.RunAntiEntropy<>(stalled.getFirst()));
         }
         int required = requiredResponses(context);
         boolean lacksResponses = waits.stream().anyMatch(wait -> wait.targets.size() < required);

@@ -141,6 +141,7 @@ final class ProtocolDispatcher {
                     case Effect.Broadcast<M>(M message) ->
                         broadcast.dispatch(
                                 new Input.CommandReceived<>(0, new TreeBroadcast.Start(number, message)), node);
+                    case Effect.RunAntiEntropy<M>(Address peer) -> onDigestMismatch(peer, node);
                     case Effect.NewGeneration<M>() -> node.newGeneration();
                     case Effect.AnnounceRings<M>(List<OpenRing> open) -> node.announceRings(open);
                     case Effect.Publish<M>(Event event) -> node.publish(event);

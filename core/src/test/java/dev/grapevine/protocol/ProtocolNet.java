@@ -532,6 +532,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
                 for (Address to : node.snapshot().livePeers()) send(node, index(to), message, false);
             }
             case Effect.AnnounceRings<M> rings -> throw new AssertionError("rings are tested on the testkit");
+            case Effect.RunAntiEntropy<M> unused -> {} // each node has a single protocol here
             case Effect.NewGeneration<M>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<M>(Event event) -> {
                 events.add(new Published(node.index, network.nowNanos(), event));

@@ -359,6 +359,7 @@ final class StateCluster {
                 for (int to = 0; to < nodes.length; to++) if (to != node) transmit(node, to, encoded, false);
             }
             case Effect.AnnounceRings<StateMessage> rings -> throw new AssertionError("state has no rings");
+            case Effect.RunAntiEntropy<StateMessage> unexpected -> throw new AssertionError(unexpected);
             case Effect.NewGeneration<StateMessage>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<StateMessage>(Event event) -> published(node, (StateEvent) event);
             case Effect.Complete<StateMessage>(long commandId, Object result) -> {

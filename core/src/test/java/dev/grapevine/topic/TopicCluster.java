@@ -360,6 +360,8 @@ final class TopicCluster {
             case Effect.Broadcast<TopicMessage> unexpected ->
                 throw new IllegalStateException("topics have their own trees");
             case Effect.AnnounceRings<TopicMessage> rings -> throw new AssertionError("topics have no rings");
+            case Effect.RunAntiEntropy<TopicMessage> unexpected ->
+                throw new IllegalStateException("topics start no anti-entropy for others");
             case Effect.NewGeneration<TopicMessage> unexpected ->
                 throw new IllegalStateException("topics need no new generation");
             case Effect.Complete<TopicMessage> complete -> accepted++;

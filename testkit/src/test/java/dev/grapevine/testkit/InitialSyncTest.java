@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Codec;
 import dev.grapevine.Grapevine;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.Simulation;
+import dev.grapevine.transport.TransportMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +28,36 @@ class InitialSyncTest {
             cluster.runFor(Duration.ofSeconds(10));
             assertThat(synced).allMatch(future -> future.state() == Future.State.SUCCESS);
         }
+    }
+
+    /** A starved node probes rarely and puts off anti-entropy, like a cold JVM under a CPU limit. */
+    @GrapevineTest(nodes = 4, seeds = 12)
+    void aStarvedNewcomerFetchesWhatItLacksWithoutWaitingForProbes(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).transport(TransportMode.TCP));
+        cluster.awaitJoined();
+        cluster.node(1).topic("orders", Codec.STRING).publish("a message");
+        cluster.runFor(Duration.ofSeconds(5));
+
+        Grapevine late = cluster.add();
+        starve(cluster.simulation(), cluster.host(4));
+        late.topic("orders", Codec.STRING).onMessage(message -> {});
+        CompletableFuture<Void> synced = late.initialSync(Duration.ofMinutes(1));
+
+        Fault starting = cluster.partition(4);
+        cluster.runFor(Duration.ofSeconds(2));
+        starting.heal();
+        cluster.eventually("it has joined", Duration.ofSeconds(30), () -> late.liveMembers() == 5);
+
+        // One poll interval to notice, and a few round trips of 200 ms.
+        cluster.eventually("it is in sync", Duration.ofMillis(2_500), synced::isDone);
+    }
+
+    private static void starve(Simulation simulation, Host host) {
+        simulation.pause(host);
+        simulation.after(Duration.ofMillis(150), () -> {
+            simulation.resume(host);
+            simulation.after(Duration.ofMillis(50), () -> starve(simulation, host));
+        });
     }
 
     @GrapevineTest(nodes = 6, seeds = 4)
