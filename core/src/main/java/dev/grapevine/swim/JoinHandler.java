@@ -108,7 +108,6 @@ final class JoinHandler {
     private void admit(Member joiner, ReturnAddress from) {
         int row = context.table.row(joiner.name());
         Member existing = memberUpdates.latest(joiner);
-        context.hasTable |= context.table.size() == 1;
         boolean needsNewGeneration = existing.generation() >= joiner.generation() && !isSameProcess(existing, joiner);
         if (needsNewGeneration && isAtAddressOf(existing, joiner)) {
             // A new process whose clock is behind, or a delayed join that the known one sent before it took its current

@@ -53,7 +53,7 @@ final class MembershipContext {
     long changedNanos;
     /** When this node last sent a join to a seed. */
     long lastJoinNanos = Long.MIN_VALUE / 2;
-    /** Whether this node has got the member table from a seed, or has founded a cluster by admitting its first peer. */
+    /** Whether a seed has admitted this node, and so has sent it the member table. */
     boolean hasTable;
     /** Digest of other state, compared along with the table's. */
     int extraDigest;
@@ -105,8 +105,8 @@ final class MembershipContext {
     }
 
     /**
-     * Returns whether this node must join also through seeds that it knows as members. A seed can find a restarted node
-     * with a probe, which brings no member table.
+     * Returns whether this node must join also through seeds that it knows as members. The probes and joins of others can
+     * find a restarted node first, and they bring no member table.
      */
     boolean lacksTable() {
         return !hasTable && needsAgreement();

@@ -68,11 +68,11 @@ class SeedDiscoveryTest {
         assertThat(isAwaitingSeeds()).isTrue();
     }
 
-    /** The seed probes failed members, and so may find a restarted one before that has sent its first join. */
+    /** Seeds list each other, so the others keep sending joins to one that restarts. Those may come before its own. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aNodeThatKnowsItsSeedStillJoinsUntilItHasTheMemberTable(boolean isProvided) {
-        node.learnOf(member(1));
+        node.receive(address(1), new Message.Join(member(1), address(0), 0));
         if (isProvided) node.command(provide(address(1).toString()));
         else join(1);
         node.runFor(LAN.seedRetryNanos());
