@@ -365,7 +365,7 @@ class GuaranteesTest {
     void theWrongClockOfAMemberThatHasJustLostItsLeaseCountsTowardsAMajority() {
         var report = new Checker()
                 .replay(
-                        "seed=1799148535265 members=4 jobs shared-machines staggered-start early-reaping arbiter no-ring-size one-ring encryption-key voters=3 settle(0,0,0) isolate-all(0.001,23.502,2) clock-jump(0.015,23.487,3) churn(6.901,16.586,4) clock-jump(17.052,0.583,5)");
+                        "seed=1799148535265 members=4 jobs shared-machines staggered-start early-reaping arbiter no-ring-size one-ring encryption-key voters=3 settle(0,0,0) isolate-all(0.001,23.679,2) clock-jump(0.015,23.487,3) churn(6.901,16.586,4) clock-jump(16.872,0.583,5)");
         report.assertPassed();
         assertThat(report.excuses().get("clock-set-back")).isPositive();
     }
@@ -411,7 +411,7 @@ class GuaranteesTest {
     void aMessageThatWaitedForANewGenerationBelongsToThat() {
         var report = new Checker()
                 .replay(
-                        "seed=1799151057233 members=3 ledger topics shared-machines staggered-start kubernetes early-reaping short-separation arbiter short-grace-period no-ring-size encryption-key reordering sidecars disconnected-pair flat-tree-members=2 return-group=2 members-per-summary=3 all-to-all-sync-members=2 history-kibibytes=8 counter-runs=2 counters-per-compaction=2 ended-set-siblings=2 writes-per-input=2 buffered-ranges=3 listed-buckets=2 reconciliation-sessions=2 forwarded-watches=3 batches-in-flight=2 batches-ahead=33 gap-batches=3 running-queries=2 renewals-per-batch=2 queued-changes=3 settle(0,0,0) loss(0.234,42.148,2) crash(0.001,1.433,3) crash(2.367,41.115,4) slow-arbiter(12.131,90.289,5) one-way(26.888,3.887,6)");
+                        "seed=1799151057233 members=3 ledger topics shared-machines staggered-start kubernetes early-reaping short-separation arbiter short-grace-period no-ring-size encryption-key reordering sidecars disconnected-pair flat-tree-members=2 return-group=2 members-per-summary=3 all-to-all-sync-members=2 history-kibibytes=8 counter-runs=2 counters-per-compaction=2 ended-set-siblings=2 writes-per-input=2 buffered-ranges=3 listed-buckets=2 reconciliation-sessions=2 forwarded-watches=3 batches-in-flight=2 batches-ahead=33 gap-batches=3 running-queries=2 renewals-per-batch=2 queued-changes=3 settle(0,0,0) loss(0.445,42.148,2) crash(0.001,1.433,3) crash(2.367,40.586,4) slow-arbiter(13.100,88.792,5) one-way(27.588,4.827,6)");
         report.assertPassed();
         assertThat(report.excuses().get("set-aside")).isPositive();
     }
