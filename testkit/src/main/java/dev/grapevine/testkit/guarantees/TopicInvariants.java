@@ -92,6 +92,11 @@ final class TopicInvariants {
         }
     }
 
+    private static boolean isOfNewerGeneration(History history, Event<Published> later, Event<Published> earlier) {
+        return newGenerations(history, later.instance(), later.at() + GENERATION_SAMPLE_SECONDS)
+                > newGenerations(history, earlier.instance(), earlier.at());
+    }
+
     private static long newGenerations(History history, Instance publisher, double until) {
         return history.events(MemberWorkload.Generation.class).stream()
                 .filter(generation -> generation.instance() == publisher)
@@ -137,8 +142,15 @@ final class TopicInvariants {
                         .map(published -> arrivals.containsKey(
                                 new Arrival(subscriber, published.fact().message(), false)))
                         .toList();
-                for (Event<Published> published : stream.subList(got.indexOf(true) + 1, got.lastIndexOf(true) + 1)) {
+                for (int i = got.indexOf(true) + 1; i <= got.lastIndexOf(true); i++) {
+                    Event<Published> published = stream.get(i);
                     String message = published.fact().message();
+                    // A new generation is a new publisher, whose messages from before a node's start are no loss.
+                    if (published.at() < subscriber.startedAt()
+                            && isOfNewerGeneration(
+                                    history,
+                                    published,
+                                    stream.get(got.subList(0, i).lastIndexOf(true)))) continue;
                     // Until the next message expires, a member that has this one may return.
                     if (!published.fact().topic().equals(TopicWorkload.BRIEF) && !surviving.contains(published))
                         continue;

@@ -411,6 +411,16 @@ class GuaranteesTest {
     void aMessageThatWaitedForANewGenerationBelongsToThat() {
         var report = new Checker()
                 .replay(
+                        "seed=1799151057233 members=3 ledger topics shared-machines staggered-start kubernetes early-reaping short-separation arbiter short-grace-period no-ring-size encryption-key reordering sidecars disconnected-pair flat-tree-members=2 return-group=2 members-per-summary=3 all-to-all-sync-members=2 history-kibibytes=8 counter-runs=2 counters-per-compaction=2 ended-set-siblings=2 writes-per-input=2 buffered-ranges=3 listed-buckets=2 reconciliation-sessions=2 forwarded-watches=3 batches-in-flight=2 batches-ahead=33 gap-batches=3 running-queries=2 renewals-per-batch=2 queued-changes=3 settle(0,0,0) loss(0.445,42.148,2) crash(0.001,1.433,3) crash(2.367,42.237,4) slow-arbiter(13.747,88.478,5) one-way(27.601,4.187,6)");
+        report.assertPassed();
+        assertThat(report.excuses().get("set-aside")).isPositive();
+    }
+
+    /** A newcomer gets the history of a publisher's old generation, and is cut off while the new one's first message expires. */
+    @Test
+    void aNewGenerationsMessageFromBeforeANodesStartIsNoGap() {
+        var report = new Checker()
+                .replay(
                         "seed=1799151057233 members=3 ledger topics shared-machines staggered-start kubernetes early-reaping short-separation arbiter short-grace-period no-ring-size encryption-key reordering sidecars disconnected-pair flat-tree-members=2 return-group=2 members-per-summary=3 all-to-all-sync-members=2 history-kibibytes=8 counter-runs=2 counters-per-compaction=2 ended-set-siblings=2 writes-per-input=2 buffered-ranges=3 listed-buckets=2 reconciliation-sessions=2 forwarded-watches=3 batches-in-flight=2 batches-ahead=33 gap-batches=3 running-queries=2 renewals-per-batch=2 queued-changes=3 settle(0,0,0) loss(0.445,42.148,2) crash(0.001,1.433,3) crash(2.367,40.586,4) slow-arbiter(13.100,88.792,5) one-way(27.588,4.827,6)");
         report.assertPassed();
         assertThat(report.excuses().get("set-aside")).isPositive();
