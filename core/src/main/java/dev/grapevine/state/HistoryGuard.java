@@ -1,5 +1,7 @@
 package dev.grapevine.state;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
@@ -36,8 +38,8 @@ final class HistoryGuard {
     private long behindMillis; // when it last lacked state after a start, or for an overflow; 0 once it has caught up
     private @Nullable Address source; // the last peer that had what it lacks
     private @Nullable Stamp target; // of the last message that showed what it lacks
-    private long behindUntilNanos = Long.MIN_VALUE; // after a long pause
-    private long outOfDateNanos = Long.MAX_VALUE; // for the entries that it got without a cluster
+    private long behindUntilNanos = Long.MIN_VALUE; // after a long pause, or after it gave way
+    private long firstEntryNanos = Long.MAX_VALUE; // if it got that without a cluster
     private boolean hasHeardPeer;
     private boolean isFromDisk;
     private @Nullable HistoryPoll poll;
@@ -76,7 +78,7 @@ final class HistoryGuard {
         checkpoints.update();
         isFromDisk = !checkpoints.horizon().equals(Horizon.NONE);
         if (checkpoints.horizon().cluster() != 0) resumedMillis = Math.max(1, context.clock.wallMillis());
-        else if (isFromDisk) outOfDateNanos = 0;
+        else if (isFromDisk) firstEntryNanos = Long.MIN_VALUE;
         updateStamp();
     }
 
@@ -151,18 +153,31 @@ final class HistoryGuard {
     }
 
     private Lineage lineage() {
+        return lineage(context.settings.maxSeparationNanos());
+    }
+
+    /** @param separationNanos for how long the other side remembers */
+    private Lineage lineage(long separationNanos) {
         Set<Long> passed = new TreeSet<>(checkpoints.inherited());
         passed.removeAll(checkpoints.passed().keySet());
         for (Checkpoint cut : checkpoints.cuts()) passed.add(cut.id());
         boolean hasLostPoll = poll != null && poll.isConceded && context.nowNanos < poll.untilNanos;
-        boolean isBehind = behindMillis != 0 || context.nowNanos < behindUntilNanos || hasWaitedTooLong();
+        boolean isBehind =
+                behindMillis != 0 || context.nowNanos < behindUntilNanos || hasWaitedLongerThan(separationNanos);
         return new Lineage(checkpoints.horizon(), List.copyOf(passed), resumedMillis, isBehind, hasLostPoll, hasData());
     }
 
     /** A node that waits for its seeds makes no checkpoints, so their absence does not show that its state is new. */
-    private boolean hasWaitedTooLong() {
-        return context.nowNanos >= outOfDateNanos
+    private boolean hasWaitedLongerThan(long nanos) {
+        return context.nowNanos - nanos >= firstEntryNanos
                 && checkpoints.newest() == checkpoints.horizon().cluster();
+    }
+
+    /** Returns for how long a peer remembers at least. That is less than {@code maxSeparation} if its memory is short. */
+    private long separationNanos(Lineage peer) {
+        return Math.min(
+                context.settings.maxSeparationNanos(),
+                Math.max(StateSettings.MIN_SEPARATION_NANOS, MILLISECONDS.toNanos(peer.rememberedMillis())));
     }
 
     private boolean hasData() {
@@ -171,8 +186,8 @@ final class HistoryGuard {
 
     void onHandshake(Address from, Handshake handshake) {
         if (awaitsGeneration != null) return;
-        Lineage own = lineage();
         Lineage peer = handshake.lineage();
+        Lineage own = lineage(separationNanos(peer));
         if (!peer.isBehind() && peer.resumedMillis() == 0 && peer.horizon().cluster() != 0) source = from;
         if (poll != null) poll.onReply(from, peer, own);
         if (own.canFollow(peer) || own.canJoin(peer) && !peer.canFollow(own)) {
@@ -227,9 +242,14 @@ final class HistoryGuard {
         updateStamp();
     }
 
+    /**
+     * Until the sides have had time to meet, this replica then neither votes nor wins against one that has kept its state. Otherwise
+     * all members could change sides, and a history could win that has lost on each of its own members.
+     */
     private void giveWay(Lineage peer) {
         poll = null;
         nextConflictNanos = context.nowNanos + context.settings.collectNanos();
+        behindUntilNanos = Math.max(behindUntilNanos, context.nowNanos + StateSettings.MIN_SEPARATION_NANOS);
         OriginLog ownLog = context.store.logs.get(context.sharedOrigin);
         if (ownLog == null || isKept(ownLog, peer)) setAside(peer);
         else {
@@ -242,7 +262,7 @@ final class HistoryGuard {
     /** Must precede the renumbering of this node's writes. */
     void beforeNewGeneration() {
         if (awaitsGeneration == null) {
-            if (hasJustStarted()) earlierOrigins.add(context.sharedOrigin);
+            if (isNewcomer()) earlierOrigins.add(context.sharedOrigin);
             return;
         }
         setAside(awaitsGeneration);
@@ -257,7 +277,8 @@ final class HistoryGuard {
     private boolean isKept(OriginLog log, Lineage peer) {
         if (!log.origin.shared() || isTooNewToBeOutOfDate()) return true;
         long forgotten = Math.max(peer.horizon().id(), checkpoints.horizon().checkpoint());
-        return hasJustStarted()
+        return isNewcomer()
+                && context.nowNanos < separationNanos(peer)
                 && (log.origin.equals(context.sharedOrigin)
                         || earlierOrigins.contains(log.origin)
                         || log.checkpointed == 0 && log.startedMillis > Horizon.millisOf(forgotten));
@@ -270,9 +291,8 @@ final class HistoryGuard {
                 && context.nowNanos < StateSettings.MIN_SEPARATION_NANOS;
     }
 
-    private boolean hasJustStarted() {
-        return (resumedMillis != 0 || checkpoints.horizon().cluster() == 0)
-                && context.nowNanos < context.settings.maxSeparationNanos();
+    private boolean isNewcomer() {
+        return resumedMillis != 0 || checkpoints.horizon().cluster() == 0;
     }
 
     private void setAside(Lineage peer) {
@@ -330,7 +350,7 @@ final class HistoryGuard {
         if (checkpoints.horizon().cluster() == 0) {
             if (checkpoints.horizon().wallMillis() == 0 && context.store.logs.hasShared()) {
                 checkpoints.setHorizon(new Horizon(0, 0, Math.max(1, context.clock.wallMillis())));
-                outOfDateNanos = context.nowNanos + context.settings.maxSeparationNanos();
+                firstEntryNanos = context.nowNanos;
             }
             if (hasData()
                     && !context.node().isAwaitingSeeds()

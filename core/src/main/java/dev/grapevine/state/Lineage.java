@@ -10,7 +10,7 @@ import java.util.List;
  * @param passed the ids of the checkpoints that it may take as its horizon ({@link Checkpoints#cuts}), ascending
  * @param resumedMillis see {@link HistoryGuard#resumedMillis}
  * @param isBehind whether it has yet to catch up since it started, has just woken from a long pause, has waited as long for
- *     its seeds, or has had no memory for all of the state
+ *     its seeds, has just given way, or has had no memory for all of the state
  * @param hasLostPoll whether it has just lost a {@link HistoryPoll}, and is about to give way
  * @param hasData whether it holds anything in the application's maps, sets or counters
  */
@@ -24,6 +24,15 @@ record Lineage(
     /** Of two replicas that cannot merge, the one with the lower rank gives way. If they are equal, a poll lowers one. */
     int rank() {
         return (isBehind ? 0 : 2) + (hasLostPoll ? 0 : 1);
+    }
+
+    /** Returns the time from its horizon to its last checkpoint, by its own clocks; the maximum if it has forgotten nothing. */
+    long rememberedMillis() {
+        return horizon.hasForgotten() ? Horizon.millisOf(newest()) - Horizon.millisOf(horizon.id()) : Long.MAX_VALUE;
+    }
+
+    private long newest() {
+        return passed.isEmpty() ? horizon.id() : passed.getLast();
     }
 
     /** Returns whether this replica has the other's horizon, or has caught up with it. */
@@ -65,8 +74,7 @@ record Lineage(
 
     /** Returns whether all of this replica's side was stopped when the other side was founded or made its horizon. */
     boolean wasStoppedDuring(Lineage other) {
-        long newest = passed.isEmpty() ? horizon.id() : passed.getLast();
-        return newest < other.horizon.id() && Horizon.millisOf(other.horizon.id()) <= resumedMillis;
+        return newest() < other.horizon.id() && Horizon.millisOf(other.horizon.id()) <= resumedMillis;
     }
 
     Lineage visitFields(Fields f) {

@@ -20,6 +20,7 @@ import dev.grapevine.WriteResult;
 import dev.grapevine.coordination.Coordination;
 import dev.grapevine.coordination.Schedule;
 import dev.grapevine.core.Effect;
+import dev.grapevine.core.Limit;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.state.StateEvent;
@@ -29,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -37,6 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members that were apart for less than {@code maxSeparation} merge exactly. Beyond it, one side sets its state aside. */
@@ -697,6 +700,32 @@ class SeparationTest {
         for (int node : List.of(2, 3, 4)) assertThat(map(node).keys()).contains("kept");
     }
 
+    /** Node 5 wakes, and meets the lone node 2 just before the others do. Its vote would make a tie, which the first name wins. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    @Tag("slow")
+    void aNodeThatHasJustGivenWayCountsForNeitherSide(int secondsEarlier) {
+        start(ofSeconds(15));
+        stop(0, 1);
+        Fault first = cluster.partition(2);
+        map(2).put("minority", "v");
+        map(3).put("majority", "v");
+        cluster.runFor(ofSeconds(30));
+        cluster.pause(5);
+        cluster.runFor(ofSeconds(16));
+        Fault second = cluster.partition(2, 5);
+        first.heal();
+        cluster.resume(5);
+        cluster.eventually("5 gives way", ofSeconds(30), () -> map(5).keys().contains("minority"));
+        cluster.runFor(ofSeconds(secondsEarlier));
+
+        second.heal();
+        cluster.runFor(ofMinutes(1));
+
+        assertThat(nodesThatSetAside()).contains(2).doesNotContain(3, 4);
+        for (int node = 2; node < 6; node++) assertThat(map(node).keys()).contains("majority");
+    }
+
     /** The first member writes checkpoints, which its peer passes at once. That must not hide that it lags. */
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
@@ -821,11 +850,19 @@ class SeparationTest {
         assertThat(counter(1).value()).isOne();
     }
 
-    @Test
+    /** Starts a cluster that forgets a delete within four minutes, by its setting or for lack of memory. */
+    private void startForgetful(boolean isMemoryShort) {
+        if (isMemoryShort) cluster.shrinkLimits(Map.of(Limit.HISTORY_KIBIBYTES, 8));
+        start(isMemoryShort ? SEPARATION : ofMinutes(1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,false", "true,false", "true,true"})
     @Tag("slow")
-    void aNodeThatCouldNotJoinForTooLongDoesNotUndoAForgottenDelete() {
-        start(ofMinutes(1));
+    void aNodeThatCouldNotJoinForTooLongDoesNotUndoAForgottenDelete(boolean keepsWaiting, boolean isMemoryShort) {
+        startForgetful(isMemoryShort);
         stop(0);
+        if (keepsWaiting) pods = i -> Grapevine.builder("patient").coldStartTimeout(ofHours(1));
         Fault firewall = cluster.partition(0);
         cluster.start(0);
         cluster.await(map(0).put("mallory", "older"));
@@ -842,10 +879,10 @@ class SeparationTest {
 
     /** They found a cluster when they stop waiting for their seeds, and meet the rest before its first checkpoint. */
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
+    @CsvSource({"false,false", "true,false", "false,true"})
     @Tag("slow")
-    void nodesThatFoundAClusterAfterSuchAWaitDoNotPassForNew(boolean restarts) {
-        start(ofMinutes(1));
+    void nodesThatFoundAClusterAfterSuchAWaitDoNotPassForNew(boolean restarts, boolean isMemoryShort) {
+        startForgetful(isMemoryShort);
         stop(0, 1);
         Fault firewall = cluster.partition(0, 1);
         IntFunction<Grapevine.Builder> late =
