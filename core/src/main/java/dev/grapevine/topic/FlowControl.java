@@ -125,16 +125,18 @@ final class FlowControl {
         return chosen;
     }
 
-    private static int evictionRank(PublisherLog log, long shareBytes) {
+    private int evictionRank(PublisherLog log, long shareBytes) {
         return (isFirstAwaited(log) ? 0 : 2) + (log.innerBytes() >= shareBytes ? 1 : 0);
     }
 
     /** Returns whether a log's first batch lies behind a gap here, or may be missing at a neighbor that is waited for. */
-    private static boolean isFirstAwaited(PublisherLog log) {
+    private boolean isFirstAwaited(PublisherLog log) {
         if (!log.isReliable()) return false;
         PublisherLog.Retained first = log.retained.firstEntry().getValue();
         long number = first.data.number();
         if (number > log.completeUpTo()) return true;
+        // A neighbor that has come since the last batch has no link yet, and nobody else may have a copy for it.
+        if (log.hasUnackedLocal() && log.links().size() < context.neighbors.size()) return true;
         for (PublisherLog.Link link : log.links())
             if (counts(log, link)
                     && link.window.limit() < Position.MAX_OFFSET

@@ -277,6 +277,20 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 1, CUT_OFF);
     }
 
+    /** It had no neighbor to go to. The flood is of messages so large that the buffer is full before its share is. */
+    @GrapevineTest(nodes = 3, seeds = 3)
+    @Tag("slow")
+    void aFloodDoesNotEvictWhatWasPublishedJustBeforeTheJoin(SimulatedCluster cluster) {
+        cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(SMALL_HEAP));
+        List<Subscriber> subscribers =
+                cluster.nodes().stream().map(Subscriber::new).toList();
+        for (Grapevine node : cluster.nodes()) node.onMessage("flood", Codec.BYTES, message -> {});
+        new Publisher(cluster, 0, 1, 8);
+        cluster.awaitJoined();
+        new Publisher(cluster, cluster.node(0).topic("flood", Codec.BYTES), 8, 700 * KIB);
+        awaitAll(cluster, subscribers, 1, CUT_OFF);
+    }
+
     /**
      * Each has published before, and holds a whole window. Together they send four times the 8 MiB that a node retains, which
      * is the documented 256 KiB for each.
