@@ -1,7 +1,5 @@
 package dev.grapevine.state;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CoverageProbe;
 import dev.grapevine.core.Limit;
@@ -175,9 +173,8 @@ final class HistoryGuard {
 
     /** Returns for how long a peer remembers at least. That is less than {@code maxSeparation} if its memory is short. */
     private long separationNanos(Lineage peer) {
-        return Math.min(
-                context.settings.maxSeparationNanos(),
-                Math.max(StateSettings.MIN_SEPARATION_NANOS, MILLISECONDS.toNanos(peer.rememberedMillis())));
+        long millis = Math.clamp(peer.rememberedMillis(), 0, context.settings.maxSeparationNanos() / 1_000_000);
+        return Math.max(StateSettings.MIN_SEPARATION_NANOS, millis * 1_000_000);
     }
 
     private boolean hasData() {
