@@ -126,7 +126,7 @@ final class FlowControl {
     }
 
     private int evictionRank(PublisherLog log, long shareBytes) {
-        return (isFirstAwaited(log) ? 0 : 2) + (log.innerBytes() >= shareBytes ? 1 : 0);
+        return (isFirstAwaited(log) ? 0 : 2) + (log.retainedBytes() >= shareBytes ? 1 : 0);
     }
 
     /** Returns whether a log's first batch lies behind a gap here, or may be missing at a neighbor that is waited for. */

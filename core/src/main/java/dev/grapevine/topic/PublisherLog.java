@@ -179,13 +179,11 @@ final class PublisherLog {
         return endOffset;
     }
 
-    /** Returns the weight of the batches between the first and the last retained one. */
-    long innerBytes() {
-        if (retained.size() < 2) return 0;
-        Batch last = retained.lastEntry().getValue().data;
-        return last.end().offset()
-                - last.weight()
-                - retained.firstEntry().getValue().data.end().offset();
+    /** Returns the weight of the batches from the first to the last retained one, including any that are missing between them. */
+    long retainedBytes() {
+        if (retained.isEmpty()) return 0;
+        return retained.lastEntry().getValue().data.end().offset()
+                - retained.firstEntry().getValue().data.start().offset();
     }
 
     /** Like {@link #contiguousUpTo}, but ends before a batch that lacks a topic which this node needs. */

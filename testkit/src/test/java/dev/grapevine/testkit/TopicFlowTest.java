@@ -291,6 +291,23 @@ class TopicFlowTest {
         awaitAll(cluster, subscribers, 1, CUT_OFF);
     }
 
+    /** Without neighbors nothing is awaited, so only the shares decide. Two or three of the largest messages fill the buffer. */
+    @ParameterizedTest(name = "{0} KiB")
+    @ValueSource(ints = {60, 300, 500, 700, 1_000})
+    @Tag("slow")
+    void aFloodLeavesAQuarterOfTheBufferWhateverTheSizeOfItsMessages(int kib) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.settings(index -> Grapevine.builder("node-" + index).heapBytes(SMALL_HEAP));
+            List<Subscriber> subscribers =
+                    cluster.nodes().stream().map(Subscriber::new).toList();
+            new Publisher(cluster, 0, 4, 100 * KIB);
+            Topic<byte[]> flood = cluster.node(0).topic("flood", Codec.BYTES);
+            for (int i = 0; i < 3 * KIB / kib; i++) flood.publish(new byte[kib * KIB]);
+            cluster.awaitJoined();
+            awaitAll(cluster, subscribers, 4, CUT_OFF);
+        }
+    }
+
     /**
      * Each has published before, and holds a whole window. Together they send four times the 8 MiB that a node retains, which
      * is the documented 256 KiB for each.
