@@ -25,7 +25,7 @@ final class StoredPeers {
 
     private final Membership membership;
     private final int maxPeers;
-    private final Set<String> unmet; // stored before the start, and never in the member list at an update
+    private final Set<String> unmet; // stored before the start, and not heard of at any update
     private List<KnownPeer> peers;
     private long version; // of the member list at the last update
     private int fewestNames; // that it has had since it became shorter than the stored list
@@ -46,7 +46,7 @@ final class StoredPeers {
     /** Returns the names of the peers that are still stored although this process has never heard of them, sorted. */
     List<String> unmet() {
         if (unmet.isEmpty()) return List.of();
-        return unmet.stream().filter(name -> membership.member(name) == null).toList();
+        return unmet.stream().filter(name -> !membership.hasHeardOf(name)).toList();
     }
 
     long nextDeadlineNanos() {
@@ -82,7 +82,7 @@ final class StoredPeers {
         if (nowNanos >= shrinkNanos) shrinkNanos = NEVER;
         else next.addAll(0, earlierPeers(missing, listed));
         if (!unmet.isEmpty()) unmet.retainAll(names(next));
-        unmet.removeIf(name -> membership.member(name) != null);
+        unmet.removeIf(membership::hasHeardOf);
         if (next.equals(peers)) return false;
         peers = List.copyOf(next);
         return true;

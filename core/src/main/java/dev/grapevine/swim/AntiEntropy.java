@@ -4,7 +4,10 @@ import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberHashes;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * Anti-entropy for the member table.
@@ -23,16 +26,18 @@ final class AntiEntropy {
     private final MembershipContext context;
     private final MemberUpdates memberUpdates;
     private final Prober prober;
+    private final SeedList seeds;
     private long lastSyncNanos = Long.MIN_VALUE / 2;
     private int catchUpProbes; // remaining in the catch-up burst
     private long catchUpNanos = Long.MIN_VALUE / 2; // when the last burst in a large cluster began
     private long servedSinceNanos;
     private int served;
 
-    AntiEntropy(MembershipContext context, MemberUpdates memberUpdates, Prober prober) {
+    AntiEntropy(MembershipContext context, MemberUpdates memberUpdates, Prober prober, SeedList seeds) {
         this.context = context;
         this.memberUpdates = memberUpdates;
         this.prober = prober;
+        this.seeds = seeds;
     }
 
     /** Handles a peer's digest. A mismatch may start a comparison. */
@@ -57,6 +62,23 @@ final class AntiEntropy {
                         && sinceChangeNanos >= 2 * gossipIntervalNanos
                         && context.queue.isEmpty();
         if (isDue || sinceSyncNanos >= FORCED_SYNC_INTERVALS * context.settings.probeIntervalNanos()) request(from);
+    }
+
+    /**
+     * Asks a member for the peers from before a restart without which this node has no majority. If they have left, neither the
+     * table that a joiner gets nor a digest shows that.
+     */
+    void pullAwaitedPeers(ReturnAddress from) {
+        if (isCatchingUp() || !context.needsAgreement()) return;
+        List<KnownPeer> awaited = new ArrayList<>(seeds.awaitedPeers());
+        if (awaited.isEmpty()) return;
+        if (awaited.size() > MAX_PULL) Collections.shuffle(awaited, context.random);
+        int[] tags = awaited.stream()
+                .limit(MAX_PULL)
+                .mapToInt(peer -> tag(peer.name()))
+                .distinct()
+                .toArray();
+        context.send(from, new Message.SyncPull(tags));
     }
 
     /** Handles this node's admission, after which it lacks all shared state. */
@@ -172,6 +194,10 @@ final class AntiEntropy {
         return TableDigest.nameTag(context.table.hash(row));
     }
 
+    private static int tag(String name) {
+        return TableDigest.nameTag(MemberHashes.hash(name));
+    }
+
     void onSummary(Message.SyncSummary summary, ReturnAddress from) {
         int[] tags = summary.nameTags();
         int[] pull = tags.clone(); // names that we lack move to the front
@@ -207,12 +233,19 @@ final class AntiEntropy {
         long filter = 0; // most pulls ask for a few members, so this rules out most rows
         for (int tag : requested) filter |= 1L << tag;
         int budget = MAX_RESPONSE_BYTES;
+        int found = 0;
         for (int i = 0; i < context.table.size() && budget > 0; i++) {
             if ((filter & 1L << tag(i)) == 0) continue;
-            Member member = context.table.member(i);
-            if (Arrays.binarySearch(requested, tag(i)) < 0 || member.status() == Status.LEFT) continue;
+            if (Arrays.binarySearch(requested, tag(i)) < 0) continue;
             context.send(from, memberUpdates.recordOf(i));
-            budget -= MessageCodec.sizeBytes(member);
+            budget -= MessageCodec.sizeBytes(context.table.member(i));
+            found++;
+        }
+        if (found >= requested.length || budget <= 0) return;
+        for (Member left : context.tombstones.members()) {
+            if (budget <= 0 || Arrays.binarySearch(requested, tag(left.name())) < 0) continue;
+            context.send(from, new Message.MemberRecord(left));
+            budget -= MessageCodec.sizeBytes(left);
         }
     }
 
@@ -259,6 +292,7 @@ final class AntiEntropy {
             }
             case LEFT -> {
                 String name = remote.name();
+                if (seeds.isMissing(name)) memberUpdates.addTombstone(remote);
                 memberUpdates.onLeft(
                         new Message.Update.Left(name, remote.generation(), remote.incarnation(), "", 1), from);
             }

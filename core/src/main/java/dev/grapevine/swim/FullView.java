@@ -81,7 +81,7 @@ record FullView(
     @Override
     public void onProbeInterval() {
         memberUpdates.departures.onProbeInterval();
-        memberUpdates.expireTombstones();
+        context.tombstones.expire();
     }
 
     @Override

@@ -10,12 +10,10 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
-import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message.Update;
 import dev.grapevine.swim.Message.Update.Left.Cause;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -23,13 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Merges updates from any source into this node's member list, and publishes the resulting changes. */
 final class MemberUpdates {
-    // A choice: a day covers a host that is suspended overnight, and reaps nobody meanwhile.
-    private static final long MIN_TOMBSTONE_NANOS = 86_400_000_000_000L;
     private static final int MAX_HISTORIES = 64; // of members that are alive; the others keep theirs
     private static final int PHI_OBSERVERS = 3; // nodes that probe each member, with phi accrual
     private static final long MAX_RECONNECT_NANOS = 30_000_000_000L; // Serf's ReconnectInterval
-
-    private record Tombstone(Member member, long sinceNanos) {}
 
     /** This node itself. */
     final LocalMember self;
@@ -40,7 +34,6 @@ final class MemberUpdates {
 
     private final MembershipContext context;
     private final ProbeOrder order;
-    private final LinkedHashMap<String, Tombstone> tombstones = new LinkedHashMap<>();
     private final LinkedHashSet<MemberState> aliveWithHistory = new LinkedHashSet<>(); // least recently changed first
     private long version;
     boolean wasLastDepartureAssumed; // neither the member nor an operator has confirmed it
@@ -139,7 +132,7 @@ final class MemberUpdates {
      * is sent the tombstone.
      */
     private boolean hasTombstone(Member claim, ReturnAddress from) {
-        Member left = tombstone(claim.name());
+        Member left = context.tombstones.get(claim.name());
         if (left == null || MemberOrder.isOlderThan(left, claim.generation(), claim.incarnation(), claim.status()))
             return false;
         CoverageProbe.REAPED_MEMBER_REFUSED.hit();
@@ -150,19 +143,13 @@ final class MemberUpdates {
     /** Returns the latest known record of a member, including tombstones; {@code claim} if there is none. */
     Member latest(Member claim) {
         Member existing = context.table.member(claim.name());
-        return existing == null ? Objects.requireNonNullElse(tombstone(claim.name()), claim) : existing;
+        return existing == null ? Objects.requireNonNullElse(context.tombstones.get(claim.name()), claim) : existing;
     }
 
-    private @Nullable Member tombstone(String name) {
-        Tombstone tombstone = tombstones.get(name);
-        return tombstone == null ? null : tombstone.member;
-    }
-
-    /** Forgets the members that even a node behind a partition has reaped by now. */
-    void expireTombstones() {
-        long beforeNanos = context.nowNanos - Math.max(MIN_TOMBSTONE_NANOS, context.settings.reapFailedAfterNanos());
-        while (!tombstones.isEmpty() && tombstones.firstEntry().getValue().sinceNanos < beforeNanos)
-            context.table.addresses.forget(tombstones.pollFirstEntry().getValue().member);
+    /** Notes that a peer from before this node's restart has left meanwhile. */
+    void addTombstone(Member left) {
+        context.tombstones.add(left);
+        version++;
     }
 
     private static @Nullable Kind kindOfChange(Member before, Member after) {
@@ -398,12 +385,7 @@ final class MemberUpdates {
         context.queue.remove(member.name());
         order.remove(state.row);
         context.table.remove(state);
-        if (before.status() == Status.LEFT)
-            tombstones.putLast(
-                    before.name(),
-                    new Tombstone(
-                            before.withTags(Tags.NONE, before.incarnation()).withRings(List.of()), context.nowNanos));
-        if (context.limits.isExceeded(Limit.REAPED_MEMBERS, tombstones.size())) tombstones.pollFirstEntry();
+        if (before.status() == Status.LEFT) context.tombstones.add(before);
         version++;
         context.publish(
                 new MemberChanged(Kind.REAPED, member, before, evidence(member, context.selfName(), null, 0, reason)));

@@ -134,7 +134,7 @@ public final class Membership {
         this.self = memberUpdates.self;
         suspicions = new SuspicionTracker(context, memberUpdates);
         prober = suspicions.prober;
-        antiEntropy = new AntiEntropy(context, memberUpdates, prober);
+        antiEntropy = new AntiEntropy(context, memberUpdates, prober, seeds);
         announcer = new MemberAnnouncer(context, memberUpdates, antiEntropy);
         joinHandler = new JoinHandler(context, memberUpdates, prober, announcer);
         leaveAnnouncer = new LeaveAnnouncer(context, prober);
@@ -415,6 +415,11 @@ public final class Membership {
     /** Returns the member with that name; null if it is unknown. */
     public @Nullable Member member(String name) {
         return context.table.member(name);
+    }
+
+    /** Returns whether a member with that name is listed, or is known to have left. */
+    public boolean hasHeardOf(String name) {
+        return context.hasHeardOf(name);
     }
 
     /** Returns the member with this address, a live one if there are several; null for none. */

@@ -36,6 +36,7 @@ final class MembershipContext {
     final RandomGenerator random;
     final Timers<Timer> timers = new Timers<>();
     final MemberTable table = new MemberTable();
+    final Tombstones tombstones = new Tombstones(this);
     final ZoneSampler zones = new ZoneSampler(this);
     final UpdateQueue queue = new UpdateQueue();
     final LocalHealth health;
@@ -102,6 +103,11 @@ final class MembershipContext {
      */
     boolean needsAgreement() {
         return !settings.partialView();
+    }
+
+    /** Returns whether a member with this name is in the table, or is known to have left. */
+    boolean hasHeardOf(String name) {
+        return table.row(name) >= 0 || tombstones.get(name) != null;
     }
 
     /**

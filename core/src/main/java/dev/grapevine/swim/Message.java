@@ -121,7 +121,7 @@ public sealed interface Message extends Encodable, NamesSender {
     record SyncSummary(int bits, int bucket, int low, int high, int[] nameTags, int[] versions) implements Message {}
 
     /**
-     * Requests the records of these members. An empty list is the reply to a {@link SyncRequest} when the tables are
+     * Requests the records of these members, also of those that have left. An empty list is the reply to a {@link SyncRequest} when the tables are
      * equal.
      */
     record SyncPull(int[] nameTags) implements Message {}

@@ -450,7 +450,10 @@ final class Prober {
         if (type != ProbeType.INDIRECT && probe.digest != 0)
             context.effects.add(new Membership.Effect.DigestCompared(
                     state.member.address(), ack.digest() == 0, probe.startedNanos));
-        if (type != ProbeType.INDIRECT) antiEntropy.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
+        if (type != ProbeType.INDIRECT) {
+            antiEntropy.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
+            antiEntropy.pullAwaitedPeers(from);
+        }
     }
 
     private @Nullable ProbeType ackType(Probe probe, ReturnAddress from) {

@@ -123,16 +123,21 @@ final class SeedList {
     }
 
     /**
-     * Returns the earlier peers that this node has not met, until it has met a majority. Each member with a new name takes
+     * Returns the earlier peers that this node has not heard of, until it has met a majority. Each member with a new name takes
      * the place of one.
      */
     List<KnownPeer> awaitedPeers() {
         if (!lacksMajorityOf(knownNames.size())) return List.of();
         Set<String> awaited = knownNames.stream()
-                .filter(name -> context.table.member(name) == null)
+                .filter(name -> !context.hasHeardOf(name))
                 .limit(Math.max(1, knownNames.size() + 1 - members()))
                 .collect(Collectors.toSet());
         return knownPeers.stream().filter(peer -> awaited.contains(peer.name())).toList();
+    }
+
+    /** Returns whether this is the name of an earlier peer that this node has not heard of. */
+    boolean isMissing(String name) {
+        return knownNames.contains(name) && !context.hasHeardOf(name);
     }
 
     private boolean lacksMajorityOf(long peers) {

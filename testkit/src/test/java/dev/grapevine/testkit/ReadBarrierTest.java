@@ -290,6 +290,45 @@ class ReadBarrierTest {
         assertThatThrownBy(() -> read(cluster, 1)).hasMessageContaining("grapevine force-leave node-0");
     }
 
+    /** Their disks still list all five, and the second to restart can learn the truth only from the first. */
+    @GrapevineTest(nodes = 5, seeds = 3)
+    void aRollingRestartRightAfterAScaleInNeedsNoOperator(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        for (int i = 4; i > 1; i--) cluster.node(i).close();
+
+        for (int i = 1; i >= 0; i--) {
+            cluster.restart(i);
+            cluster.runFor(Duration.ofSeconds(5));
+            map(cluster, i)
+                    .put("k", "v" + i)
+                    .join()
+                    .replicatedToQuorum(Duration.ofSeconds(3))
+                    .join();
+            assertThat(read(cluster, i)).isEqualTo("v" + i);
+        }
+
+        cluster.runFor(Duration.ofMinutes(1));
+        for (int i = 0; i < 2; i++) cluster.crash(i);
+        for (int i = 0; i < 2; i++) cluster.start(i);
+        cluster.awaitJoined();
+        assertThat(read(cluster, 1)).as("when the disks list only the two").isEqualTo("v0");
+    }
+
+    /** By then the others have dropped those that left from their lists, and keep only tombstones. */
+    @GrapevineTest(nodes = 7, seeds = 1)
+    void aNodeThatWasDownDuringAScaleInNeedsNoOperator(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        map(cluster, 0).put("k", "v").join();
+        cluster.crash(2);
+        for (int i = 6; i > 2; i--) cluster.node(i).close();
+        cluster.runFor(Duration.ofMinutes(20));
+
+        cluster.start(2);
+        cluster.runFor(Duration.ofSeconds(5));
+
+        assertThat(read(cluster, 2)).isEqualTo("v");
+    }
+
     @GrapevineTest(nodes = 4, seeds = 1)
     void theLastNodeOfASlowStopOfAllStillAwaitsTheOthers(SimulatedCluster cluster, @TempDir Path folder) {
         runWithDisks(cluster, folder);
