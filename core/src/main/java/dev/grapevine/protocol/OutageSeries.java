@@ -22,6 +22,11 @@ public final class OutageSeries {
         if (hasOutage) lastNanos = nowNanos;
     }
 
+    /** Returns whether there was an outage at the last update. */
+    public boolean isOngoing() {
+        return hadOutage;
+    }
+
     /** Returns whether the present series has lasted for 20 s. It ends after 5 s without an outage. */
     public boolean isLong() {
         return lastNanos - firstNanos >= MIN_LENGTH_NANOS;

@@ -464,6 +464,10 @@ final class LeaseOwnership implements OwnershipStrategy {
     @Override
     public @Nullable String warning() {
         if (!holder.isLeased()) return null; // a configuration that has stopped may list members that are long gone
+        if (configuration.inheritedMillis() > 0 && (outages.isOngoing() || outages.isLong()))
+            return "has lost all its voters: they may only be cut off, so the keys of failed members stay without an owner for "
+                    + LeaseTime.withDrift(configuration.inheritedMillis() * 1_000_000L) / 1_000_000_000L
+                    + " s; wait for that, and restart no members meanwhile";
         if (outages.isLong())
             return "has not settled: for 20 s or more, keys have been without a reachable owner; look for members that crash or are cut off";
         return holder.hasDifferentArbiters()

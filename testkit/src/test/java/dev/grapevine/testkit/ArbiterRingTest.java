@@ -109,8 +109,11 @@ class ArbiterRingTest extends RingWithArbiter {
         }
         assertKeepsItsLease(GRACE, 25, 26);
         assertThat(keysOf(25) + keysOf(26)).as("the voters may only be cut off").isLessThan(KEYS.size());
+        assertThat(cluster.node(25).health().reasons().toString())
+                .contains("RING_DEGRADED", "has lost all its voters", "for 59 s");
         assertKeepsItsLease(TAKEOVER + 4 - GRACE, 25, 26);
         assertOwnedWithin(0);
+        assertThat(cluster.node(25).health().reasons().toString()).doesNotContain("has lost all its voters");
     }
 
     @Test
