@@ -3,6 +3,7 @@ package dev.grapevine.testkit.faults;
 import dev.grapevine.Grapevine;
 import dev.grapevine.RejectedException;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Limit;
 import dev.grapevine.membership.Member;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.IpStack;
@@ -393,7 +394,7 @@ final class Cluster implements AutoCloseable {
         if (instance.isRunning() && !instance.isFrozen()) for (Workload workload : workloads) workload.sample(instance);
     }
 
-    /** Records whether every member is ready and lists exactly the running members as live. */
+    /** Records whether every member is ready and lists exactly the running members as live, and waits for no lost voters. */
     void inspect() {
         List<Instance> running = history.running();
         Set<String> names = running.stream().map(Instance::name).collect(Collectors.toSet());
@@ -403,7 +404,16 @@ final class Cluster implements AutoCloseable {
                                 && instance.isAwake()
                                 && instance.node().liveMembers() == names.size()
                                 && instance.node().members().stream()
-                                        .allMatch(member -> member.isLive() == names.contains(member.name()))));
+                                        .allMatch(member -> member.isLive() == names.contains(member.name()))
+                                && !awaitsLostVoters(instance)));
+    }
+
+    /** The members that have replaced all voters keep their leases, so only their health shows that the fault is not over. */
+    private boolean awaitsLostVoters(Instance instance) {
+        return instance.pod().hasArbiter()
+                && history.instances().size() > history.setup().limit(Limit.VOTERS)
+                && instance.node().health().reasons().stream()
+                        .anyMatch(reason -> reason.message().contains("has lost all its voters"));
     }
 
     private static List<String> peers(Instance instance) {

@@ -282,7 +282,11 @@ final class HealthInvariants {
                     && !ColdStarts.affected(history, at - AFTERMATH, at);
             if (isOrdinary)
                 checks.require(
-                        kinds.isEmpty() || WITHOUT_RING.containsAll(kinds) && wasStoppedByFault(history, at),
+                        kinds.isEmpty()
+                                || kinds.stream()
+                                                .allMatch(kind ->
+                                                        kind == Kind.RING_DEGRADED || WITHOUT_RING.contains(kind))
+                                        && wasStoppedByFault(history, at),
                         at,
                         instance.toString(),
                         () -> instance + " reports " + kinds + ": "

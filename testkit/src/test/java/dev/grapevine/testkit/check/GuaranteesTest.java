@@ -370,6 +370,26 @@ class GuaranteesTest {
         assertThat(report.excuses().get("clock-set-back")).isPositive();
     }
 
+    /**
+     * All three voters crash, and a member without a vote replaces them. It cannot know that they are dead, so locks and jobs wait
+     * for their grace period, while the survivors keep their leases. In the second plan all survivors pause meanwhile, and in the third a rollout replaces them, so that the wait starts again.
+     */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "459 | locks jobs | mass-crash(1,68,2)",
+                "420 | locks | mass-crash(1,15,2) pause(36,5,3)",
+                "4348 | rings | mass-crash(1,79,2) rollout(49,8,3)"
+            })
+    void survivorsWaitOutTheGracePeriodOfVotersThatWereReplaced(long seed, String workloads, String faults) {
+        var report = new Checker()
+                .replay("seed=" + seed + " members=6 " + workloads
+                        + " arbiter one-ring light-load new-addresses kubernetes voters=3 settle(0,0,0) " + faults);
+        report.assertPassed();
+        assertThat(report.unreached()).doesNotContain("voters-replaced");
+    }
+
     /** A zone fails before the ring has ever run. Its nodes are a minority of six, but could be a majority of three voters. */
     @Test
     void aFirstStartWaitsForFailedNodesThatCouldBeMostOfTheVoters() {
