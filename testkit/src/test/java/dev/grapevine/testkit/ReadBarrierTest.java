@@ -231,6 +231,25 @@ class ReadBarrierTest {
         }
     }
 
+    /** Node 0 learns from node 1 that node 2 has left, which must not make the cluster seem smaller once that is back. */
+    @GrapevineTest(nodes = 7, seeds = 1)
+    void norByLearningThatItsOwnMembersHaveLeft(SimulatedCluster cluster, @TempDir Path folder) {
+        runWithDisks(cluster, folder);
+        for (int i = 0; i < 7; i++) cluster.crash(i);
+        for (int i = 0; i < 3; i++) cluster.start(i);
+        cluster.runFor(Duration.ofSeconds(10));
+        cluster.node(2).close();
+        cluster.restart(0);
+        cluster.runFor(Duration.ofSeconds(10));
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("force-leave node-3 node-4 node-5 node-6");
+
+        cluster.start(2);
+        cluster.runFor(Duration.ofMinutes(2));
+
+        assertThat(cluster.node(0).liveMembers()).isEqualTo(3);
+        assertThatThrownBy(() -> read(cluster, 0)).hasMessageContaining("force-leave node-3 node-4 node-5 node-6");
+    }
+
     @GrapevineTest(nodes = 5, seeds = 1)
     void aPeerThatLeavesAndReturnsUnderNewNamesCountsOnce(SimulatedCluster cluster, @TempDir Path folder) {
         runWithDisks(cluster, folder);
