@@ -6,7 +6,6 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.MemberHashes;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,14 +17,6 @@ import org.jspecify.annotations.Nullable;
 final class AddressIndex {
     private static final int MAX_FORMER = 1_024;
     private static final int[] STALE = {};
-
-    /**
-     * A replaced member stays listed until it is declared failed. If clock skew makes it look like the later one, its
-     * first missed probe corrects that.
-     */
-    private static final Comparator<Member> LIKELIER_OWNER = Comparator.comparing(Member::isLive)
-            .thenComparing(member -> member.status() == Status.ALIVE)
-            .thenComparingLong(Member::generation);
 
     private final MemberTable table;
     private final LinkedHashMap<Address, Integer> formerNameTags = new LinkedHashMap<>();
@@ -53,18 +44,38 @@ final class AddressIndex {
         formerNameTags.remove(member.address(), MemberHashes.nameTag(member));
     }
 
-    /** Returns the member with this address: of several, the healthiest, and then the one that started last. */
+    /** Returns the member with this address: of several, the one that {@link #isLikelierOwner} puts first. */
     @Nullable
     Member memberAt(Address address) {
         if (slots.length == 0) rebuild();
-        Member best = null;
+        int best = -1;
         int mask = slots.length - 1;
         for (int i = slot(address); slots[i] != 0; i = i + 1 & mask) {
-            if (slots[i] > table.size()) continue;
-            Member member = table.member(slots[i] - 1);
-            if (member.hasAddress(address) && (best == null || LIKELIER_OWNER.compare(member, best) > 0)) best = member;
+            int row = slots[i] - 1;
+            if (row >= table.size() || !table.member(row).hasAddress(address)) continue;
+            if (best < 0 || isLikelierOwner(row, best)) best = row;
         }
-        return best;
+        return best < 0 ? null : table.member(best);
+    }
+
+    /**
+     * Prefers the healthier member, and then the one that started last. But clock skew can make a replaced member look like the
+     * later one, and only the preferred one can receive anything. So those in doubt take turns: each has the address from its own
+     * probe on.
+     */
+    private boolean isLikelierOwner(int row, int otherRow) {
+        Member member = table.member(row);
+        Member other = table.member(otherRow);
+        if (member.isLive() != other.isLive()) return member.isLive();
+        if ((member.status() == Status.ALIVE) != (other.status() == Status.ALIVE))
+            return member.status() == Status.ALIVE;
+        int byProbe = Long.compare(probedInDoubtNanos(row), probedInDoubtNanos(otherRow));
+        return byProbe == 0 ? member.generation() > other.generation() : byProbe > 0;
+    }
+
+    private long probedInDoubtNanos(int row) {
+        Status status = table.member(row).status();
+        return status == Status.SUSPECT || status == Status.FAILED ? table.probedNanos(row) : MemberState.NEVER;
     }
 
     /** Returns whether a live member has this address. */

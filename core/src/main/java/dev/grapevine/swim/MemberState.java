@@ -21,6 +21,8 @@ final class MemberState {
     int row;
     /** Smoothed RTT in microseconds; 0 if not measured. */
     int rttMicros;
+    /** When this node last began a probe of the member; far in the past if never. */
+    long probedNanos = NEVER;
     /** When the member last acked a probe from this node; -1 for never. */
     long ackedNanos = -1;
     /** When the member last refuted a suspicion or returned, nanoseconds; far in the past if never. */

@@ -76,6 +76,12 @@ final class MemberTable {
         return state == null ? MemberState.NEVER : state.refutedNanos;
     }
 
+    /** Returns {@link MemberState#probedNanos} without allocating a state. */
+    long probedNanos(int row) {
+        MemberState state = states[row];
+        return state == null ? MemberState.NEVER : state.probedNanos;
+    }
+
     /** Returns the state of that row, allocating it on first use. */
     MemberState state(int row) {
         MemberState state = states[row];

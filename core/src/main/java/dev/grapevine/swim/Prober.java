@@ -134,6 +134,7 @@ final class Prober {
         Probe probe = new Probe(nextSequence(), state, purpose, context.nowNanos, callback);
         probe.healthScore = context.health.score();
         probes.put(probe.sequence, probe);
+        state.probedNanos = context.nowNanos;
         Member target = state.member;
         if (context.settings.phiThreshold() > 0) {
             if (state.phiAccrual == null) state.phiAccrual = new PhiAccrual(context.settings);

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -201,6 +202,51 @@ class AddressReuseTest {
             one.work();
             other.work();
             one.cluster.runFor(Duration.ofSeconds(5));
+        }
+    }
+
+    /**
+     * The earlier pod at an address had a clock that was ahead, so it looks like the later one. Once both are listed as failed or
+     * left, what is sent to the address must not all be meant for the earlier one.
+     */
+    @ParameterizedTest(name = "{0}, {1}, the earlier pod has left: {2}")
+    @CsvSource({
+        "AUTO, plain, true", "AUTO, key, true", "AUTO, tls, true", "TCP, plain, true", "TCP, key, true",
+                "TCP, tls, true",
+        "AUTO, plain, false", "AUTO, key, false", "AUTO, tls, false", "TCP, plain, false", "TCP, key, false",
+                "TCP, tls, false"
+    })
+    void anEarlierPodWhoseClockWasAheadDoesNotHideTheNextAtItsAddress(
+            TransportMode transport, String security, boolean hasLeft) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(2, SEED)) {
+            AtomicInteger starts = new AtomicInteger();
+            cluster.settings(i -> {
+                int pod = starts.getAndIncrement();
+                Grapevine.Builder builder =
+                        pods("orders", transport, security.equals("key")).apply(pod);
+                return security.equals("tls") ? builder.tls(cluster.tls(i)) : builder;
+            });
+            cluster.awaitJoined();
+            cluster.node(1).close();
+            cluster.simulation().setWallOffset(cluster.host(1), 60_000);
+            cluster.start(1);
+            cluster.runFor(Duration.ofSeconds(5));
+            if (hasLeft) cluster.node(1).close();
+            else cluster.powerOff(1);
+            cluster.simulation().setWallOffset(cluster.host(1), 0);
+            cluster.start(1);
+            String name = cluster.node(1).name();
+            BooleanSupplier isListed = () -> cluster.node(0).members().stream()
+                    .anyMatch(member -> member.name().equals(name) && member.isLive());
+            assertThat(cluster.runUntil(isListed, Duration.ofSeconds(5))).isTrue();
+            Fault cut = cluster.partition(1);
+            cluster.runFor(Duration.ofSeconds(20));
+            assertThat(isListed.getAsBoolean()).isFalse();
+
+            cut.heal();
+
+            assertThat(cluster.runUntil(isListed, Duration.ofSeconds(30))).isTrue();
+            cluster.awaitJoined();
         }
     }
 
