@@ -67,6 +67,7 @@ class TopicScopeTest {
         final Guarantee guarantee;
         final boolean hasNewcomer;
         boolean hasOverflowed;
+        int retentionMillis = RETENTION_MILLIS;
         final ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net;
         // For each node, by sequence number.
         final List<BitSet> delivered = List.of(new BitSet(), new BitSet(), new BitSet());
@@ -100,11 +101,13 @@ class TopicScopeTest {
             var scope = new SmallScope<>(explorer, net);
             net.observe(this);
             net.add(2);
+            // A flood evicts the messages of a quiet publisher only when they are older than the cut-off time.
+            retentionMillis += (int) (TopicProtocol.CUT_OFF_NANOS / MILLISECOND);
             for (int i = 0; i <= MESSAGES; i++) {
                 scope.run(100 * MILLISECOND);
                 publish();
             }
-            scope.run(100 * MILLISECOND);
+            scope.run(TopicProtocol.CUT_OFF_NANOS + 100 * MILLISECOND);
             net.crash(0);
             net.add();
             scope.runUntil(arrival -> arrival.message().get() instanceof TopicMessage.Payload);
@@ -126,7 +129,7 @@ class TopicScopeTest {
         }
 
         void publish() {
-            if (net.isUp(0)) net.submit(0, new TopicCommand.Publish("topic", guarantee, RETENTION_MILLIS, new byte[1]));
+            if (net.isUp(0)) net.submit(0, new TopicCommand.Publish("topic", guarantee, retentionMillis, new byte[1]));
         }
 
         @Override
