@@ -60,7 +60,7 @@ final class AddressIndex {
 
     /**
      * Prefers the healthier member, and then the one that started last. But clock skew can make a replaced member look like the
-     * later one, and only the preferred one can receive anything. So those in doubt take turns: each has the address from its own
+     * later one, and only the preferred one can receive anything. So suspect or failed ones take turns: each has the address from its own
      * probe on.
      */
     private boolean isLikelierOwner(int row, int otherRow) {
