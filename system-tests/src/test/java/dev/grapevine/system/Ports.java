@@ -1,7 +1,8 @@
 package dev.grapevine.system;
 
 import java.io.IOException;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -26,8 +27,18 @@ public final class Ports {
     }
 
     public static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port)) {
-            return socket.isBound();
+        return isFree(new InetSocketAddress(port));
+    }
+
+    /**
+     * Returns whether a server could listen at {@code address}. The probe binds but does not listen. A process that another
+     * thread starts holds a copy of every socket for a moment, and a copy that listens would keep the address in use.
+     */
+    public static boolean isFree(InetSocketAddress address) {
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(address);
+            return true;
         } catch (IOException e) {
             return false;
         }

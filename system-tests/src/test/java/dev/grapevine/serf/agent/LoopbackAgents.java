@@ -3,8 +3,7 @@ package dev.grapevine.serf.agent;
 import dev.grapevine.system.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -35,15 +34,11 @@ final class LoopbackAgents implements AutoCloseable {
         }
     }
 
-    private static String freeNetwork() throws IOException {
+    private static String freeNetwork() {
         while (true) {
             ThreadLocalRandom random = ThreadLocalRandom.current();
             String network = "127." + random.nextInt(64, 250) + "." + random.nextInt(1, 250) + ".";
-            try (ServerSocket probe = new ServerSocket(GOSSIP_PORT, 1, InetAddress.getByName(network + 1))) {
-                if (probe.isBound()) return network;
-            } catch (java.net.BindException e) {
-                // in use by another test
-            }
+            if (Ports.isFree(new InetSocketAddress(network + 1, GOSSIP_PORT))) return network;
         }
     }
 
