@@ -60,8 +60,8 @@ final class AddressIndex {
 
     /**
      * Prefers the healthier member, and then the one that started last. But clock skew can make a replaced member look like the
-     * later one, and only the preferred one can receive anything. So suspect or failed ones take turns: each has the address from its own
-     * probe on.
+     * later one, and only the preferred one can receive anything. So those that are not alive take turns: each has the address from when
+     * this node has last probed it or seen its status change.
      */
     private boolean isLikelierOwner(int row, int otherRow) {
         Member member = table.member(row);
@@ -69,13 +69,12 @@ final class AddressIndex {
         if (member.isLive() != other.isLive()) return member.isLive();
         if ((member.status() == Status.ALIVE) != (other.status() == Status.ALIVE))
             return member.status() == Status.ALIVE;
-        int byProbe = Long.compare(probedInDoubtNanos(row), probedInDoubtNanos(otherRow));
-        return byProbe == 0 ? member.generation() > other.generation() : byProbe > 0;
+        int byTurn = member.status() == Status.ALIVE ? 0 : Long.compare(turnNanos(row), turnNanos(otherRow));
+        return byTurn == 0 ? member.generation() > other.generation() : byTurn > 0;
     }
 
-    private long probedInDoubtNanos(int row) {
-        Status status = table.member(row).status();
-        return status == Status.SUSPECT || status == Status.FAILED ? table.probedNanos(row) : MemberState.NEVER;
+    private long turnNanos(int row) {
+        return Math.max(table.probedNanos(row), table.provenance(row).atNanos());
     }
 
     /** Returns whether a live member has this address. */

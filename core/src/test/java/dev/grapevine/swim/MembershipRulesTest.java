@@ -27,6 +27,21 @@ class MembershipRulesTest {
         assertThat(table.addresses.memberAt(alive.address())).isEqualTo(alive);
     }
 
+    /** The one that is leaving still waits for acks. But it may be the earlier of the two, so the other gets its turn. */
+    @Test
+    void anAddressBelongsToAMemberThatHasJustLeftUntilAFailedOneIsProbedThere() {
+        MemberTable table = new MemberTable();
+        Member failed = Members.member(1, 1000, 0, Status.FAILED);
+        Member left = Members.member(2, 2000, 0, Status.LEFT).withAddress(failed.address(), 0);
+        MemberState probed = table.state(table.add(failed, Members.NO_PROVENANCE));
+        probed.probedNanos = SECOND;
+        table.add(left, new Provenance(2 * SECOND, null, 0));
+        assertThat(table.addresses.memberAt(left.address())).isEqualTo(left);
+
+        probed.probedNanos = 3 * SECOND;
+        assertThat(table.addresses.memberAt(left.address())).isEqualTo(failed);
+    }
+
     @Test
     void retransmissionsGrowWithTheLogarithmOfTheClusterSize() {
         int unit = LAN.retransmitLimit(4);
