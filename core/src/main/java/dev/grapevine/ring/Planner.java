@@ -61,6 +61,7 @@ final class Planner {
     boolean differs(Configuration plan) {
         return mustEndEpoch
                 || plan.votersEpoch() != current.votersEpoch()
+                || plan.inheritedMillis() != current.inheritedMillis()
                 || !plan.entries().equals(current.entries());
     }
 

@@ -166,12 +166,12 @@ final class StoreProposer implements Proposer {
                 return null;
             }
         }
-        long expiryNanos = voter.firstExpiryNanos();
+        long expiryNanos = firstExpiryNanos();
         boolean mustLead = store.isLeaderFailing();
         if (hasNews || mustLead || expiryNanos <= now || !silent.isEmpty()) {
             Set<Long> expired = new TreeSet<>(voter.expired(now));
             expired.remove(self().id());
-            int inheritedMillis = voter.hasOutlastedInherited(now) ? 0 : current.inheritedMillis();
+            int inheritedMillis = now >= voter.inheritedNanos() ? 0 : current.inheritedMillis();
             Configuration next = planner.planWithArbiter(
                     self(),
                     expired,
@@ -187,6 +187,11 @@ final class StoreProposer implements Proposer {
         for (int i = 0; i < current.voters().size(); i++) checkNanos = Math.min(checkNanos, silentNanos(i));
         state = new Idle(checkNanos > now ? checkNanos : now + MemberLease.RETRY_NANOS);
         return null;
+    }
+
+    /** The inherited leases end first, and the configuration must then stop naming them even if nobody is evicted. */
+    private long firstExpiryNanos() {
+        return current.inheritedMillis() > 0 ? voter.inheritedNanos() : voter.firstExpiryNanos();
     }
 
     /** Returns when a voter has not granted this one's renewals, or has sent none of its own, for half a lease. */

@@ -94,13 +94,9 @@ final class Voter {
                 Math.max(lastGrantNanos, sinceNanos) + leaseTime(process).promiseNanos(), inheritedNanos());
     }
 
-    private long inheritedNanos() {
+    /** Returns when all leases have ended that voters may have granted whom a member has replaced. */
+    long inheritedNanos() {
         return sinceNanos + LeaseTime.withDrift(configuration.inheritedMillis() * 1_000_000L);
-    }
-
-    /** Returns whether all leases have ended that voters may have granted whom a member has replaced. */
-    boolean hasOutlastedInherited(long nowNanos) {
-        return nowNanos >= inheritedNanos();
     }
 
     /** Returns when half of this process's lease will have passed without a renewal. */

@@ -12,6 +12,7 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -114,6 +115,27 @@ class ArbiterRingTest extends RingWithArbiter {
         assertKeepsItsLease(TAKEOVER + 4 - GRACE, 25, 26);
         assertOwnedWithin(0);
         assertThat(cluster.node(25).health().reasons().toString()).doesNotContain("has lost all its voters");
+    }
+
+    /** Nobody is evicted when the grace period ends, so nothing else calls for a new configuration. */
+    @Test
+    @Tag("slow")
+    void theWaitForReplacedVotersEndsAlsoIfTheyHaveComeBack() {
+        start(25, 1);
+        for (int i = 0; i < 2; i++) cluster.add();
+        run(10);
+        for (int i = 0; i < 25; i++) cluster.pause(i);
+        BooleanSupplier reportsWait =
+                () -> cluster.node(25).health().reasons().toString().contains("has lost all its voters");
+        cluster.eventually("it has replaced the voters", Duration.ofSeconds(30), reportsWait);
+        for (int i = 0; i < 25; i++) cluster.resume(i);
+        run(TAKEOVER + 20);
+        assertOwnedWithin(0);
+
+        cluster.powerOff(26); // it has no vote, so only the end of its lease changes the configuration
+        cluster.always(
+                "an ordinary crash is reported as one", Duration.ofSeconds(10), () -> !reportsWait.getAsBoolean());
+        assertOwnedWithin(0);
     }
 
     @Test
