@@ -92,6 +92,9 @@ final class RpcChannel {
     Session peerSession;
     Address address;
 
+    /** The ID of the last request that was accepted from the peer's process, in any session. Its IDs only grow. */
+    long lastRequestId;
+
     /** The deadlines of the peer's requests that have no response yet, by their IDs. */
     final Map<Long, Long> unanswered = new LinkedHashMap<>();
 

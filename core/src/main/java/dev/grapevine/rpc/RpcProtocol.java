@@ -59,6 +59,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     private final DeadlineHeap<TimerTask> timers = new DeadlineHeap<>();
     private final Alarm<TimerTask> sweep = new Alarm<>((context, effects) -> sweep(context, effects));
     private final Map<String, RpcChannel> channels = new LinkedHashMap<>();
+    private final ClosedChannels closed = new ClosedChannels();
     private final Map<Long, OutgoingRequest> outgoing = new LinkedHashMap<>();
 
     private final FairShare<String> queuedBytes = new FairShare<>();
@@ -346,6 +347,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                 : new Session(self.generation(), ++sessions);
         RpcChannel channel =
                 new RpcChannel(self.name(), session, peer, peerSession, address, timers, queuedBytes, context.limits());
+        closed.handOverTo(channel);
         channels.put(peer, channel);
         return channel;
     }
@@ -357,6 +359,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         channel.close();
         Invariant.check(queuedBytes.heldBy(channel.peer) == 0, "a closed channel holds no memory");
         channels.remove(channel.peer);
+        closed.add(channel);
     }
 
     private void onMessage(
@@ -409,8 +412,11 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
             RpcChannel channel, RpcChannel.Received frame, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         switch (frame.message().body()) {
             case Body.Empty() -> {}
-            case Body.Request request -> onRequest(channel, request, frame.identity(), context, effects);
-
+            case Body.Request request -> {
+                if (request.id() <= channel.lastRequestId) return;
+                channel.lastRequestId = request.id();
+                onRequest(channel, request, frame.identity(), context, effects);
+            }
             case Body.Response(long id, RpcStatus status, byte[] payload) -> {
                 OutgoingRequest request = outgoing.get(id);
                 if (request != null && request.member().equals(channel.peer)) complete(id, status, payload, effects);

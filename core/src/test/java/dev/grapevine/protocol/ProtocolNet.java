@@ -432,6 +432,16 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         Kind kind = before == null ? Kind.JOINED : Kind.UPDATED;
         if (!after.isLive()) kind = Kind.FAILED;
         else if (before != null && !before.isLive()) kind = Kind.RETURNED;
+        return change(kind, before, after);
+    }
+
+    /** Tells a node that it has reaped another, which stays in its member list all the same. */
+    public void reportReaped(int node, int other) {
+        Member member = nodes.get(other).self;
+        inject(node, new Input.MembershipChanged<>(change(Kind.REAPED, member, member)));
+    }
+
+    private MemberChanged change(Kind kind, @Nullable Member before, Member after) {
         Evidence evidence = new Evidence(
                 network.nowNanos(),
                 after.status(),

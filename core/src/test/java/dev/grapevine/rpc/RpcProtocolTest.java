@@ -154,6 +154,25 @@ class RpcProtocolTest {
                         net.address(0), new RpcMessage(name, new Session(1, 1), callee, true, 1, 0, request)));
     }
 
+    /** The caller has had no ack, so its first frame does not name the callee's session, and fits the next one too. */
+    @Test
+    void aRequestThatIsRetransmittedAfterItsCallerWasReapedIsNotHandledAgain() {
+        startEchoNodes();
+        net.intercept(arrival -> {
+            if (arrival.from() == 0) arrival.deliver().run();
+        });
+        net.submit(0, request(1, "first"));
+        net.run(SECOND / 10);
+        net.reportReaped(1, 0);
+        net.intercept(arrival -> arrival.deliver().run());
+        net.run(SECOND);
+        assertThat(net.events()).hasSize(1);
+
+        var reply = net.submit(0, request(1, "second"));
+        net.run(SECOND);
+        assertThat(describe(reply)).isEqualTo("OK second");
+    }
+
     @Test
     void aRetransmittedRequestKeepsItsDeadline() {
         net.add(2);
@@ -322,6 +341,7 @@ class RpcProtocolTest {
                 case 1 -> net.partition(0, random.nextInt(2), 0, 1);
                 case 2, 3 -> net.heal();
                 case 4, 5, 6 -> net.breakStream(from, to);
+                case 7, 8 -> net.reportReaped(from, (from + 1) % nodes);
                 default -> {
                     // Large requests use TCP, interleaved with small ones over UDP.
                     String text =
