@@ -294,7 +294,7 @@ final class AntiEntropy {
                 String name = remote.name();
                 if (seeds.isMissing(name)) memberUpdates.addTombstone(remote);
                 memberUpdates.onLeft(
-                        new Message.Update.Left(name, remote.generation(), remote.incarnation(), "", 1), from);
+                        new Message.Update.Left(name, remote.generation(), remote.incarnation(), "", 1), remote, from);
             }
         }
     }

@@ -50,7 +50,7 @@ record FullView(
             case Update.Alive alive -> onAlive(alive, from);
             case Update.Suspect suspect -> suspicions.onSuspect(suspect, from);
             case Update.Failed failed -> suspicions.onFailed(failed, from);
-            case Update.Left left -> memberUpdates.onLeft(left, from);
+            case Update.Left left -> memberUpdates.onLeft(left, null, from);
         }
     }
 

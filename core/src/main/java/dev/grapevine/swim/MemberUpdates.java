@@ -179,7 +179,8 @@ final class MemberUpdates {
         onFailed(context.table.state(row), failedMillis);
     }
 
-    void onLeft(Update.Left left, ReturnAddress from) {
+    /** @param record the member's record, if the update came with one */
+    void onLeft(Update.Left left, @Nullable Member record, ReturnAddress from) {
         MemberState state = context.table.state(left.name());
         if (state == context.self) {
             self.onClaim(left.generation(), left.incarnation(), Status.LEFT, null, from);
@@ -187,10 +188,14 @@ final class MemberUpdates {
         }
         if (state == null || !MemberOrder.isOlderThan(state.member, left.generation(), left.incarnation(), Status.LEFT))
             return;
-        // For a newer generation this node knows only that it left. The old address no longer matters.
-        Member departed = state.member.generation() == left.generation()
-                ? state.member
-                : state.member.withGeneration(left.generation());
+        Member departed = state.member;
+        if (departed.generation() != left.generation()) {
+            // A process that others have removed may still run, and its join is recognized by its address.
+            if (record == null && !left.by().equals(left.name())) return; // anti-entropy brings the record
+            departed = departed.withGeneration(left.generation());
+            if (record != null)
+                departed = departed.withAddress(record.address(), 0).withAlternateAddress(record.alternateAddress());
+        }
         markLeft(state, departed, left, from.address());
         context.disseminate(left.forwarded());
     }

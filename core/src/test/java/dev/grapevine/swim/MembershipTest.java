@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the SWIM state machine of one node, n0. Each test sets up a state, passes an input and checks the exact
@@ -378,6 +380,30 @@ class MembershipTest {
         assertThat(receive(1, new Update.Alive(member(1), 0)))
                 .as("an older generation is stale too")
                 .isEmpty();
+    }
+
+    /**
+     * A pod has restarted at another address behind a partition, and was reaped there although it runs. This node hears of that
+     * removal first. If it kept the old address, it would take the pod for yet another process with that generation.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aProcessThatWasRemovedBeforeThisNodeKnewItKeepsItsGeneration(boolean isRecord) {
+        addMembers(1, 2);
+        receive(1, new Update.Left("n1", 1000, 1, "n1", 0));
+        Member restarted = member(1, 2000, 0, Status.ALIVE).withAddress(address(7), 0);
+        receive(
+                2,
+                isRecord
+                        ? new Message.MemberRecord(restarted.withStatus(Status.LEFT, 1))
+                        : new Update.Left("n1", 2000, 1, "", 0, Update.Left.Cause.REAPED));
+
+        receive(7, new Message.Join(restarted, address(0), 0));
+        runUntil(now + SECOND / 2);
+
+        assertThat(node.member("n1"))
+                .extracting(Member::generation, Member::address)
+                .containsExactly(2000L, address(7));
     }
 
     // ---- updates about the local node ----
