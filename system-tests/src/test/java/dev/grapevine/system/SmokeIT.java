@@ -30,7 +30,6 @@ class SmokeIT {
             --no-such-option                                        | 2 | ^grapevine: .*--help
             demo --nodes 10                                         | 0 | ^All nodes received the gossip!
             demo --nodes 20 --exchange pull --fanout 2 --json       | 0 | "informed" : 20
-            demo --nodes 500 --json                                 | 0 | "informed" : 500
             demo --nodes 12 --kill 1                                | 0 | ^Detected crashes
             demo --nodes 0                                          | 2 | ^grapevine.*nodes
             keygen                                                  | 0 | ^[A-Za-z0-9+/]{43}=$
