@@ -148,6 +148,11 @@ public enum Limit {
 
     /** The requests and responses to one member that are sent and not acked. */
     UNACKED_RPC_FRAMES(16_384, 2, Effect.DELAYS),
+    /**
+     * The processes whose channels were closed, and whose last request a member remembers. Fewer must be closed while a copy
+     * of a request is under way; hence the smallest value.
+     */
+    CLOSED_RPC_CHANNELS(10_000, 8, Effect.FORGETS),
     /** The members that a query is sent to in one input. */
     QUERY_BATCH(64, 2, Effect.DELAYS),
     /** The queries that a member has under way. */

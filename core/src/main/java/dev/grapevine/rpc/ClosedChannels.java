@@ -1,5 +1,7 @@
 package dev.grapevine.rpc;
 
+import dev.grapevine.core.Limit;
+import dev.grapevine.core.Limits;
 import java.util.LinkedHashMap;
 import java.util.Objects;
 
@@ -8,15 +10,12 @@ import java.util.Objects;
  * first frames name no session of the callee, so a copy that is late would be accepted by the next channel too.
  */
 final class ClosedChannels {
-    // A copy would have to be under way while the channels of this many other processes are closed.
-    private static final int MAX_PROCESSES = 10_000;
-
     private final LinkedHashMap<String, Long> lastRequestIds = new LinkedHashMap<>(); // oldest first
 
-    void add(RpcChannel closed) {
+    void add(RpcChannel closed, Limits limits) {
         if (closed.lastRequestId == 0) return;
         lastRequestIds.putLast(process(closed), closed.lastRequestId);
-        if (lastRequestIds.size() > MAX_PROCESSES) lastRequestIds.pollFirstEntry();
+        if (limits.isExceeded(Limit.CLOSED_RPC_CHANNELS, lastRequestIds.size())) lastRequestIds.pollFirstEntry();
     }
 
     /** Lets a new channel go on where the last one with the same process has stopped. */

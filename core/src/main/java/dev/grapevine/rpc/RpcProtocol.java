@@ -359,7 +359,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         channel.close();
         Invariant.check(queuedBytes.heldBy(channel.peer) == 0, "a closed channel holds no memory");
         channels.remove(channel.peer);
-        closed.add(channel);
+        closed.add(channel, context.limits());
     }
 
     private void onMessage(
@@ -372,7 +372,7 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         RpcChannel channel = channels.get(peer);
         if (message.to().generation() != context.self().generation())
             return; // for an earlier process at this address, which may have had another name
-        if (channel == null && member == null && unknownPeers(context) >= MAX_UNKNOWN_PEERS) {
+        if (channel == null && member == null && !makeRoomForUnknownPeer(context, effects)) {
             // Nothing sends a reliable frame again. So name a session that will never exist, and the peer soon starts
             // another.
             Session refused = new Session(context.self().generation(), ++sessions);
@@ -402,10 +402,18 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         channel.flush(context, effects);
     }
 
-    private long unknownPeers(ProtocolContext context) {
-        return channels.keySet().stream()
-                .filter(peer -> context.member(peer) == null)
-                .count();
+    /** Returns whether there is room. No event tells that an unknown peer has gone, so the oldest idle one gives way. */
+    private boolean makeRoomForUnknownPeer(ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        List<RpcChannel> unknown = channels.values().stream()
+                .filter(channel -> context.member(channel.peer) == null)
+                .toList();
+        if (unknown.size() < MAX_UNKNOWN_PEERS) return true;
+        for (RpcChannel channel : unknown) {
+            if (channel.owesResponse(context.nowNanos()) || channel.hasQueuedResponse(context.nowNanos())) continue;
+            remove(channel, RpcStatus.MEMBER_GONE, context, effects);
+            return true;
+        }
+        return false;
     }
 
     private void onAccepted(

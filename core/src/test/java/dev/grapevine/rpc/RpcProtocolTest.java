@@ -3,6 +3,7 @@ package dev.grapevine.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Event;
+import dev.grapevine.core.Limit;
 import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
@@ -117,7 +118,7 @@ class RpcProtocolTest {
             net.crash(caller);
         }
         net.run(SECOND);
-        callAsStranger("new");
+        callAsStranger("new", 5_000);
 
         assertThat(net.events().getLast().event())
                 .isInstanceOfSatisfying(
@@ -129,7 +130,7 @@ class RpcProtocolTest {
     @Test
     void aCallerThatWasRefusedAsUnknownGetsThroughOnceItIsKnown() {
         startEchoNodes();
-        for (int i = 0; i < 70; i++) callAsStranger("stranger" + i);
+        for (int i = 0; i < 70; i++) callAsStranger("stranger" + i, 60_000);
         net.detectionDelay(10 * SECOND);
         int caller = net.add();
         boolean isEarly = net.runUntil(() -> net.context(caller).member("n1") != null, 20 * SECOND)
@@ -145,8 +146,36 @@ class RpcProtocolTest {
         assertThat(describe(reply)).isEqualTo("OK hello");
     }
 
-    private void callAsStranger(String name) {
-        var request = new RpcMessage.Body.Request(1, "echo", "", 5_000, 0, new byte[1], new byte[0]);
+    /** Such callers had been reaped when their last frame came, or ended before their join was gossiped. */
+    @Test
+    void callersThatNeverBecameKnownLeaveRoomOnceTheirRequestsHaveEnded() {
+        startEchoNodes();
+        for (int i = 0; i < 70; i++) callAsStranger("stranger" + i, 5_000);
+        assertThat(net.events()).hasSize(64);
+        net.run(6 * SECOND);
+
+        callAsStranger("new", 5_000);
+        assertThat(net.events()).hasSize(65);
+    }
+
+    @Test
+    void aCopyOfARequestIsRecognizedUntilTenThousandMoreCallersHaveGone() {
+        startEchoNodes();
+        int callers = Limit.CLOSED_RPC_CHANNELS.defaultValue() + 64; // the last of them still have channels
+        for (int i = 0; i < callers; i++) {
+            callAsStranger("stranger" + i, 1);
+            net.run(SECOND / 500);
+        }
+        assertThat(net.events().size()).isEqualTo(callers);
+
+        callAsStranger("stranger1", 1);
+        assertThat(net.events().size()).isEqualTo(callers);
+        callAsStranger("stranger0", 1);
+        assertThat(net.events().size()).isEqualTo(callers + 1);
+    }
+
+    private void callAsStranger(String name, int timeoutMillis) {
+        var request = new RpcMessage.Body.Request(1, "echo", "", timeoutMillis, 0, new byte[1], new byte[0]);
         Session callee = new Session(net.context(1).self().generation(), 0);
         net.inject(
                 1,
