@@ -182,9 +182,9 @@ enum Focus {
                 };
             case COORDINATION ->
                 switch (kind) {
-                    case PARTITION, CLOCK_JUMP, SHIFTING_PARTITION -> 30;
+                    case PARTITION, CLOCK_JUMP, SHIFTING_PARTITION, THROWING_CODE -> 30;
                     case PAUSE_ON_EVENT, CHANGE_SETTINGS, ISOLATE_ALL, CRASH -> 18;
-                    case HANGING_CODE, THROWING_CODE, ABANDONED_FUTURES, UNREADY, PAUSE -> 10;
+                    case HANGING_CODE, ABANDONED_FUTURES, UNREADY, PAUSE -> 10;
                     case ROLLOUT, FULL_STOP, CRASH_ON_EVENT, PARTITION_ON_EVENT -> 6;
                     default -> 1;
                 };
