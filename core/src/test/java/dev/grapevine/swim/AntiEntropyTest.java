@@ -16,6 +16,8 @@ import dev.grapevine.swim.Message.Announce;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** When a node compares member tables, and when it leaves a difference to gossip. */
 @Tag("mutation")
@@ -113,6 +115,34 @@ class AntiEntropyTest {
         node.runFor(2 * LAN.tombstoneTimeoutNanos());
         assertThat(node.events(MembershipEvent.MemberChanged.class))
                 .noneMatch(change -> change.kind() == MembershipEvent.Kind.LEFT);
+    }
+
+    /** The member restarted at another address and was removed while this node was cut off. Gossip names no address. */
+    @ParameterizedTest
+    @EnumSource(names = {"ALIVE", "FAILED"})
+    void aComparisonBringsTheRemovalOfAProcessThatThisNodeNeverKnew(Status earlier) {
+        Member restarted = member(9).withGeneration(member(9).generation() + 1).withAddress(address(7), 0);
+        DrivenNode peer = new DrivenNode(member(1), LAN);
+        for (Member known : List.of(member(0), member(2), member(3), member(4), restarted)) peer.learnOf(known);
+        node.receive(address(1), new Message.MemberRecord(member(9).withStatus(earlier, 0)));
+        for (DrivenNode each : List.of(node, peer))
+            each.receive(address(2), new Message.Update.Left("n9", restarted.generation(), 1, "n2", 0));
+        assertThat(node.status(9)).isEqualTo(earlier);
+
+        assertThat(comparesOnMismatch()).isTrue();
+        while (deliver(node, peer)) deliver(peer, node);
+
+        assertThat(node.membership.member("n9"))
+                .extracting(Member::status, Member::generation, Member::address)
+                .containsExactly(Status.LEFT, restarted.generation(), address(7));
+    }
+
+    /** Returns whether there was a message to deliver. */
+    private static boolean deliver(DrivenNode from, DrivenNode to) {
+        List<Message> messages = from.sentTo(to.membership.self().address(), Message.class);
+        from.effects.clear();
+        for (Message message : messages) to.receive(from.membership.self().address(), message);
+        return !messages.isEmpty();
     }
 
     @Test
